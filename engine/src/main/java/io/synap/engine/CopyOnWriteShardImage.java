@@ -160,7 +160,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         boolean writesTree;
         shard.lock();
         try {
-            if (!isOverrun && (retainsTooMuch() || shard.imageInvalidations != invalidationsAtOpen)) {
+            if (!isOverrun && (exceedsRetainedBytesLimit() || shard.imageInvalidations != invalidationsAtOpen)) {
                 cancelAsOverrun();
             }
             if (isOverrun) {
@@ -173,7 +173,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             boolean hasNoBacklog =
                     oldestSavedBuffer == null || (savedBuffers.size() == 1 && !hasReachedSliceSize(oldestSavedBuffer));
             writesTree = hasNoBacklog && treeWriter.hasMore();
-            boolean hasSlice = writesTree || (hasNoBacklog && readSlice());
+            boolean hasSlice = writesTree || (hasNoBacklog && fillSlice());
             savedBuffer = hasSlice ? null : savedBuffers.poll();
             if (!hasSlice && savedBuffer == null) {
                 return treeWriter.hasMore();
@@ -225,8 +225,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     /** Reads the next slice; false at the end. */
-    private boolean readSlice() {
-        while (cursorIndex < cursors.size() && cursors.get(cursorIndex).read()) {
+    private boolean fillSlice() {
+        while (cursorIndex < cursors.size() && cursors.get(cursorIndex).scanIntoSlice()) {
             cursorIndex++;
         }
         boolean scanFinished = cursorIndex == cursors.size();
@@ -238,7 +238,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
 
     @Override
     public void save(CopyOnWriteUnit unit) {
-        ShardImageBuffer items = isOverrun ? null : bufferFor(units.bytesOf(unit));
+        ShardImageBuffer items = isOverrun ? null : reserveBufferOrCancel(units.bytesOf(unit));
         if (items != null) {
             units.write(unit, items);
         }
@@ -248,12 +248,12 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
      * Returns a buffer with capacity for this many bytes. If the limit is reached or memory is exhausted, it cancels
      * the image and returns null.
      */
-    private @Nullable ShardImageBuffer bufferFor(long bytes) {
+    private @Nullable ShardImageBuffer reserveBufferOrCancel(long bytes) {
         ShardImageBuffer last = savedBuffers.peekLast();
         if (last != null && !hasReachedSliceSize(last) && last.bytes() - last.used() >= bytes) {
             return last;
         }
-        ShardImageBuffer items = savedBytes + bytes > savedBytesMax || retainsTooMuch()
+        ShardImageBuffer items = savedBytes + bytes > savedBytesMax || exceedsRetainedBytesLimit()
                 ? null
                 : tryAllocateBuffer(Math.max(bytes, SLICE_BYTES));
         if (items == null) {
@@ -274,7 +274,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     /** Whether the image keeps too many deleted large values in memory; see {@link #RETAINED_BYTES_FACTOR}. */
-    private boolean retainsTooMuch() {
+    private boolean exceedsRetainedBytesLimit() {
         return databases.sum(keys -> keys.largeValues.retainedBytes()) > retainedBytesMax
                 && savedBuffers.stream().mapToLong(ShardImageBuffer::heldBytes).sum() > retainedBytesMax;
     }
@@ -299,14 +299,14 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     private static long itemBytes(long entry) {
         // A large value is only referenced. A packed collection needs one more byte for its encoding flags.
         return ShardImageBuffer.itemBytes(
-                flags(entry),
+                deadlineFlag(entry),
                 KeyValueEntry.keyLength(entry),
                 KeyValueEntry.isLarge(entry)
                         ? 0
                         : KeyValueEntry.valueLength(entry) + (KeyValueEntry.isString(entry) ? 0 : 1));
     }
 
-    private static int flags(long entry) {
+    private static int deadlineFlag(long entry) {
         return KeyValueEntry.hasDeadline(entry) ? OperationFlags.HAS_DEADLINE : 0;
     }
 
@@ -349,7 +349,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
          */
         @Override
         public void beforeChange(long segment, long entry) {
-            if (scanFinished || isOverrun || isRead(segment)) {
+            if (scanFinished || isOverrun || isSegmentRead(segment)) {
                 return;
             }
             if (nextSlot > 0 && HashTableSegment.start(segment) == nextSegmentHash) {
@@ -384,13 +384,13 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             table = old.table;
         }
 
-        private boolean isRead(long segment) {
+        private boolean isSegmentRead(long segment) {
             return Long.compareUnsigned(HashTableSegment.start(segment), nextSegmentHash) < 0
                     || HashTableSegment.mark(segment, listenerSlot) == readMarker;
         }
 
         /** Adds the next keys to the slice. Returns whether all keys are read. */
-        boolean read() {
+        boolean scanIntoSlice() {
             int entries = 0;
             int segments = 0;
             while (!scanFinished
@@ -420,13 +420,13 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         }
 
         private void save(long entry) {
-            if (isInImage(entry) && KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
+            if (isInImage(entry) && KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES)) {
                 treeWriter.add(keys.pages, entry, database);
                 if (savedBytes + treeWriter.bytes() > savedBytesMax) {
                     cancelAsOverrun();
                 }
             } else if (isInImage(entry)) {
-                ShardImageBuffer items = bufferFor(itemBytes(entry));
+                ShardImageBuffer items = reserveBufferOrCancel(itemBytes(entry));
                 if (items != null) {
                     writeEntry(items, entry);
                 }
@@ -434,7 +434,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         }
 
         private void writeEntry(ShardImageBuffer items, long entry) {
-            if (KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
+            if (KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES)) {
                 treeWriter.add(keys.pages, entry, database);
                 return;
             }
@@ -444,11 +444,17 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             int bytes = keyLength + (large ? 0 : KeyValueEntry.valueLength(entry));
             // The value length is passed as 0 here, and is filled in when the item is completed below.
             long address = items.begin(
-                    KeyValueEntry.version(entry), type, flags(entry), keyLength, 0, KeyValueEntry.deadline(entry), 0);
+                    KeyValueEntry.version(entry),
+                    type,
+                    deadlineFlag(entry),
+                    keyLength,
+                    0,
+                    KeyValueEntry.deadline(entry),
+                    0);
             items.database(database);
             RawMemory.copy(KeyValueEntry.key(entry), address, bytes);
             if (large) {
-                items.endWithLarge(address + bytes, keys.largeValues, KeyValueEntry.pieces(entry));
+                items.endWithLarge(address + bytes, keys.largeValues, KeyValueEntry.largeValueAddress(entry));
             } else if (type == OperationType.PACKED_ITEM) {
                 RawMemory.putByte(address + bytes, (byte) KeyValueEntry.encodingFlags(entry));
                 items.end(address + bytes + 1);

@@ -152,7 +152,7 @@ public final class CpuCachePrefetcher {
     private long tryLock(long shardMask) {
         long lockedShards = 0;
         for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
-            if (engine.shard(Long.numberOfTrailingZeros(remaining)).locking().tryLock()) {
+            if (engine.shard(Long.numberOfTrailingZeros(remaining)).shardLock().tryLock()) {
                 lockedShards |= Long.lowestOneBit(remaining);
             }
         }

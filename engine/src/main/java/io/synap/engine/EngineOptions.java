@@ -34,7 +34,7 @@ public record EngineOptions(long hashSeed, LruLfuMode lfuMode, int valueBytesMax
 
     /** Returns the maximum size of a value that this operation may create. */
     static int valueLimit(long operation, int valueBytesMax) {
-        return EncodedOperation.has(operation, OperationFlags.OVERSHOOTS)
+        return EncodedOperation.hasFlag(operation, OperationFlags.OVERSHOOTS)
                 ? withOvershoot(valueBytesMax, valueBytesMax)
                 : valueBytesMax;
     }

@@ -6,7 +6,7 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.ShardControlOperation.Hold;
+import io.synap.protocol.operation.ShardControlOperation.RetainHistoryFiles;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class MigrationHistoryFileHolds {
 
         @Override
         protected long imageBytes() {
-            return ShardImageBuffer.itemBytes(0, 0, (long) fileIds.size() * Hold.FILE_ID_BYTES);
+            return ShardImageBuffer.itemBytes(0, 0, (long) fileIds.size() * RetainHistoryFiles.FILE_ID_BYTES);
         }
 
         @Override
@@ -58,7 +58,7 @@ final class MigrationHistoryFileHolds {
         List<HistoryFileId> added =
                 fileIds.stream().filter(reservedFileIds::add).toList();
         if (!added.isEmpty()) {
-            added.forEach(store.get()::reserve);
+            added.forEach(store.get()::retainWeakly);
             Page page = new Page(added);
             pages.add(page);
             units.add(page);
@@ -71,7 +71,7 @@ final class MigrationHistoryFileHolds {
     }
 
     void clear() {
-        reservedFileIds.forEach(fileId -> store.get().unreserve(fileId));
+        reservedFileIds.forEach(fileId -> store.get().releaseWeakly(fileId));
         reservedFileIds.clear();
         pages.forEach(units::beforeChange);
         pages.forEach(units::remove);

@@ -173,7 +173,7 @@ public final class Shard implements CollectionCursor.Owner {
         selectDatabase(0);
     }
 
-    public ShardLock locking() {
+    public ShardLock shardLock() {
         return lock;
     }
 
@@ -203,7 +203,7 @@ public final class Shard implements CollectionCursor.Owner {
         return databases;
     }
 
-    void trackAccess(LruLfuMode mode) {
+    void setAccessTracking(LruLfuMode mode) {
         tracksAccess = mode != LruLfuMode.NONE;
         keys.accessClock.setMode(mode);
     }
@@ -245,7 +245,7 @@ public final class Shard implements CollectionCursor.Owner {
      *
      * @param excludedEntry an entry that must not be evicted; 0 for none
      */
-    public long evictionCandidate(EvictionPolicy policy, long random, long excludedEntry, long atTime) {
+    public long selectEvictionCandidate(EvictionPolicy policy, long random, long excludedEntry, long atTime) {
         selectDatabase(databases.databaseToEvictFrom(policy, random, excludedEntry, atTime));
         return scanner().evictionCandidate(policy, random, excludedEntry, atTime);
     }
@@ -266,7 +266,7 @@ public final class Shard implements CollectionCursor.Owner {
         return databases.get(selectedDatabase).scanner;
     }
 
-    void onReady(ReadinessListener listener) {
+    void setReadinessListener(ReadinessListener listener) {
         readinessListener = listener;
     }
 
@@ -329,7 +329,7 @@ public final class Shard implements CollectionCursor.Owner {
             return;
         }
         long now = Math.max(operationTime, time);
-        if (EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
+        if (EncodedOperation.hasFlag(operation, OperationFlags.IN_SESSION)) {
             executeIdempotently(operation, now, valueLimit, outcome, sink);
         } else {
             execute(operation, now, valueLimit, outcome, sink);
@@ -350,7 +350,7 @@ public final class Shard implements CollectionCursor.Owner {
         if (sessions.replayOrReject(operation, outcome, sink)) {
             return;
         }
-        execute(operation, now, valueLimit, outcome, sessions.recording(operation, sink));
+        execute(operation, now, valueLimit, outcome, sessions.startRecording(operation, sink));
         if (outcome.applied()) {
             sessions.cacheResult(operation, sequence + 1, now, outcome);
         }
@@ -363,12 +363,12 @@ public final class Shard implements CollectionCursor.Owner {
         } else {
             outcome.clear();
             if (type == OperationType.ADVANCE) {
-                advance(EncodedOperation.argument(operation), now, outcome, sink);
+                expireKeysAndFireTimers(EncodedOperation.argument(operation), now, outcome, sink);
             } else if (type == OperationType.SKIP) {
                 skipToNextEpoch(outcome);
             } else if (type == OperationType.SWAP_DATABASES) {
                 databases.swap(selectedDatabase, (int) EncodedOperation.argument(operation));
-                streams.swap(operation);
+                streams.swapDatabases(operation);
                 switchDatabase(selectedDatabase);
                 notifyReady(DataTypeStore.Kind.DATABASES, new byte[0]);
                 outcome.markApplied(0);
@@ -379,14 +379,14 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /** Executes ADVANCE, the logged operation that expires keys and fires due timers, up to a maximum count. */
-    private void advance(long countMax, long now, OperationOutcome outcome, OperationResultSink sink) {
+    private void expireKeysAndFireTimers(long countMax, long now, OperationOutcome outcome, OperationResultSink sink) {
         long processed = keyExecutor.removeExpired(countMax, sequence + 1, now, sink);
         // If the sink is full, expired keys may remain. Timers must then wait, because a replica that replays this
         // operation with the same count would spend it on those keys first.
-        boolean keysDrained = !sink.isFull();
+        boolean mayFireTimers = !sink.isFull();
         for (DataTypeStore store : stores) {
-            if (keysDrained && processed < countMax && store.nextDeadline() <= now) {
-                processed += store.advance(countMax - processed, sequence + 1, now);
+            if (mayFireTimers && processed < countMax && store.nextDeadline() <= now) {
+                processed += store.fireDueTimers(countMax - processed, sequence + 1, now);
             }
         }
         if (processed > 0) {
@@ -400,7 +400,7 @@ public final class Shard implements CollectionCursor.Owner {
      * versions and other numbers derived from the sequence jump with it.
      */
     private void skipToNextEpoch(OperationOutcome outcome) {
-        stores.forEach(DataTypeStore::skip);
+        stores.forEach(DataTypeStore::skipPossiblyLostIds);
         // apply() adds the remaining 1.
         sequence += EpochSequenceNumbers.SKIPPED - 1;
         outcome.markApplied(0);
@@ -470,8 +470,8 @@ public final class Shard implements CollectionCursor.Owner {
      *
      * @param round the number of the consistency check, which selects the part
      */
-    public ShardDigestRange sampleRange(long round) {
-        return ShardDigestRange.of(keys.table.seed(), keyCount(), usedBytes(), round);
+    public ShardDigestRange chooseDigestRange(long round) {
+        return ShardDigestRange.forRound(keys.table.seed(), keyCount(), usedBytes(), round);
     }
 
     /**
@@ -491,12 +491,12 @@ public final class Shard implements CollectionCursor.Owner {
     public void reset() {
         migration.resetToInitial();
         records.reset();
-        clear();
+        clearExceptSystemRecords();
         setSequenceAndTime(0, 0);
     }
 
     /** Removes all data except the system records. Open images fail. */
-    void clear() {
+    void clearExceptSystemRecords() {
         imageInvalidations++;
         databases.clear();
         stores.stream().filter(store -> store != records).forEach(DataTypeStore::reset);

@@ -48,7 +48,7 @@ public final class ShardDatabases {
 
     /** Starts to build a collection that is not yet stored under a key of the database. */
     public StagedCollection stage(int number, ValueType type) {
-        return get(number).keys.collections().stage(type);
+        return get(number).keys.collectionExecutor().newStagedCollection(type);
     }
 
     void swap(int one, int other) {

@@ -67,7 +67,7 @@ final class ShardImageLoader {
             } else if (OperationType.isMigrationType(type)) {
                 check(OperationType.isImageItem(type), "an item has the unknown type " + type);
                 if (!isMigration) {
-                    migration.restore(operation);
+                    migration.restoreItem(operation);
                 }
             } else if (!isMigration || !OperationType.isSystemRecordType(type)) {
                 loadNonKeyItem(operation, (int) bytes);
@@ -78,10 +78,10 @@ final class ShardImageLoader {
 
     /** Restores a string (SET), a small collection (PACKED_ITEM) or one part of a large collection (TREE_ITEM). */
     private void loadKey(long version, long operation, long time) {
-        long key = EncodedOperation.key(operation);
+        long key = EncodedOperation.keyAddress(operation);
         int keyLength = EncodedOperation.keyLength(operation);
         long deadline = EncodedOperation.deadline(operation);
-        boolean hasDeadline = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
+        boolean hasDeadline = EncodedOperation.hasFlag(operation, OperationFlags.HAS_DEADLINE);
         check(HashSlots.shardOf(key, keyLength) == shardIndex, "a key belongs to another shard");
         check(version > 0 && version >>> VERSION_BITS == 0, "a version is out of range");
         check(!hasDeadline || deadline > 0, "a deadline is out of range");
@@ -97,11 +97,11 @@ final class ShardImageLoader {
             check(
                     isFirstPart ? slot == 0 : slot != 0 && KeyValueEntry.version(KeySpace.entryAt(slot)) == version,
                     "the parts of a collection are not in order");
-            keys.collections().restorePart(operation, hash, slot, version, time);
+            keys.collectionExecutor().restoreChunk(operation, hash, slot, version, time);
             return;
         }
         check(slot == 0, "a key occurs twice");
-        long value = EncodedOperation.value(operation);
+        long value = EncodedOperation.valueAddress(operation);
         int length = EncodedOperation.valueLength(operation);
         // The last byte of a packed (small) collection holds its encoding flags.
         ValuePatch content = type == OperationType.SET
@@ -118,7 +118,7 @@ final class ShardImageLoader {
         // operation, wherever its ID hashes to.
         check(
                 type == OperationType.SESSION_ITEM
-                        || HashSlots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item))
+                        || HashSlots.shardOf(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item))
                                 == shardIndex,
                 "a name belongs to another shard");
         stores.apply(type).restore(item, length);

@@ -92,7 +92,7 @@ final class ShardMigrationState {
             target.end(target.begin(0, OperationType.PLACEMENT_ITEM, NO_NAME)
                     .putByte(placement.state().code())
                     .putInt(placement.group())
-                    .putLongs(placement.moves(), lastMigrationSequence));
+                    .putLongs(placement.epoch(), lastMigrationSequence));
         }
     }
 
@@ -123,18 +123,18 @@ final class ShardMigrationState {
      * Sets the placement, and recomputes whether the shard serves clients. A superseded placement fences the shard on
      * all members of this group.
      */
-    private void setPlacement(ShardPlacement next) {
+    private void setPlacementAndServedFlag(ShardPlacement next) {
         // Publish the placement first: a thread that sees that the shard is not served reads the placement for the
         // reason.
         placement = next;
         shard.served = next.state() == ShardPlacement.State.SERVED && !isFenced && !next.isSuperseded();
     }
 
-    void fence(boolean fenced) {
+    void setFenced(boolean fenced) {
         shard.lock();
         try {
             isFenced = fenced;
-            setPlacement(placement);
+            setPlacementAndServedFlag(placement);
             shard.notifyReady(DataTypeStore.Kind.SHARD, NO_NAME);
         } finally {
             shard.unlock();
@@ -167,7 +167,7 @@ final class ShardMigrationState {
         lastMigrationSequence = sequence;
         switch (EncodedOperation.type(operation)) {
             case OperationType.MOVE_PLACE -> {
-                ShardPlacement next = OperationCodec.placement(body.of(operation));
+                ShardPlacement next = OperationCodec.readPlacement(body.wrap(operation));
                 // A retried migration keeps the reservations of the stream history files that were already copied, so
                 // that it can reuse them.
                 if (next.state() != State.ARRIVING) {
@@ -177,19 +177,19 @@ final class ShardMigrationState {
                 // is dropped.
                 if (next.state() == State.AWAY || next.state() == State.ARRIVING) {
                     discardChunks();
-                    shard.clear();
+                    shard.clearExceptSystemRecords();
                     historyFileHolds.registerUnits();
                     units.add(placementUnit);
                     // The shard is empty, so its time may move backwards to the operation's time, in case the group's
                     // clock was set back.
                     now = operationTime;
                 }
-                setPlacement(next);
+                setPlacementAndServedFlag(next);
                 shard.notifyReady(DataTypeStore.Kind.SHARD, NO_NAME);
             }
             case OperationType.MOVE_PIECE ->
-                addChunk(sequence, EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
-            case OperationType.MOVE_HOLD -> historyFileHolds.add(OperationCodec.heldFiles(operation));
+                addChunk(sequence, EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation));
+            case OperationType.MOVE_HOLD -> historyFileHolds.add(OperationCodec.readRetainedFileIds(operation));
             default -> {
                 loadBufferedFrames();
                 now = Math.max(now, shard.time());
@@ -218,15 +218,15 @@ final class ShardMigrationState {
         shard.imageInvalidations++;
         try (ScratchMemoryRegion buffer = ScratchMemoryRegion.map(FRAME_BUFFER_BYTES)) {
             while (!chunks.isEmpty()) {
-                long header = readFromChunks(buffer, ShardMigrationFrames.HEADER_BYTES);
+                long header = consumeFromChunks(buffer, ShardMigrationFrames.HEADER_BYTES);
                 int length = ShardMigrationFrames.length(header);
                 long sequence = ShardMigrationFrames.sequence(header);
                 long time = ShardMigrationFrames.time(header);
                 if (length <= FRAME_BUFFER_BYTES) {
-                    loadFrame(readFromChunks(buffer, length), length, sequence, time);
+                    loadFrame(consumeFromChunks(buffer, length), length, sequence, time);
                 } else {
                     try (ScratchMemoryRegion large = ScratchMemoryRegion.map(length)) {
-                        loadFrame(readFromChunks(large, length), length, sequence, time);
+                        loadFrame(consumeFromChunks(large, length), length, sequence, time);
                     }
                 }
             }
@@ -247,7 +247,7 @@ final class ShardMigrationState {
     }
 
     /** Moves the next bytes of the chunks to the buffer, and returns their address. */
-    private long readFromChunks(ScratchMemoryRegion buffer, int length) {
+    private long consumeFromChunks(ScratchMemoryRegion buffer, int length) {
         long target = buffer.address();
         for (int copiedBytes = 0; copiedBytes < length; ) {
             if (chunks.isEmpty()) {
@@ -275,15 +275,16 @@ final class ShardMigrationState {
     }
 
     /** Restores the placement, file reservations or a buffered chunk from the snapshot item at this address. */
-    void restore(long item) {
-        body.of(item);
+    void restoreItem(long item) {
+        body.wrap(item);
         if (EncodedOperation.type(item) == OperationType.PLACEMENT_ITEM) {
-            setPlacement(OperationCodec.placement(body));
+            setPlacementAndServedFlag(OperationCodec.readPlacement(body));
             lastMigrationSequence = body.getLong();
             units.add(placementUnit);
         } else if (EncodedOperation.type(item) == OperationType.HOLD_ITEM) {
-            historyFileHolds.add(OperationCodec.heldFiles(item));
+            historyFileHolds.add(OperationCodec.readRetainedFileIds(item));
         } else {
+            // The item holds the chunk's sequence, followed by its data.
             addChunk(body.getLong(), body.position(), EncodedOperation.valueLength(item) - Long.BYTES);
         }
     }
@@ -295,9 +296,9 @@ final class ShardMigrationState {
         }
         long digest = KeyHash.mix(
                 KeyHash.mix(seed, lastMigrationSequence), placement.state().code());
-        digest = KeyHash.mix(KeyHash.mix(digest, placement.group()), placement.moves());
+        digest = KeyHash.mix(KeyHash.mix(digest, placement.group()), placement.epoch());
         for (Chunk chunk : chunks.values()) {
-            digest = range.contains(chunk.sequence)
+            digest = range.containsItem(chunk.sequence)
                     ? LargeValueAllocator.digest(chunk.dataAddress, digest, range)
                     : digest;
         }
@@ -305,7 +306,7 @@ final class ShardMigrationState {
     }
 
     boolean reclaimMemory() {
-        return chunkAllocator.freeUnused(PIECES_PER_RECLAIM);
+        return chunkAllocator.freeUnreferenced(PIECES_PER_RECLAIM);
     }
 
     /** Frees the chunks. Must be called before the shard's copy-on-write units are cleared. */
@@ -321,7 +322,7 @@ final class ShardMigrationState {
     void resetToInitial() {
         historyFileHolds.clear();
         discardChunks();
-        setPlacement(ShardPlacement.INITIAL);
+        setPlacementAndServedFlag(ShardPlacement.INITIAL);
         lastMigrationSequence = 0;
     }
 }

@@ -81,7 +81,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         if (EncodedOperation.valueLength(operation) <= valueBytesMax) {
             return false;
         }
-        int index = HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        int index = HashSlots.shardOf(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         return shards[index].keyExecutor.exceedsValueLimit(
                 operation, EngineOptions.valueLimit(operation, valueBytesMax));
     }
@@ -95,8 +95,8 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
      * Fences or unfences a shard, under its lock. A fenced shard is not served on this node, even if this node's shard
      * group owns it.
      */
-    public void fence(int index, boolean isFenced) {
-        shard(index).migration.fence(isFenced);
+    public void setFenced(int index, boolean isFenced) {
+        shard(index).migration.setFenced(isFenced);
     }
 
     /**
@@ -111,11 +111,11 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
      * Sets the listener that is notified when data becomes available to blocked readers and consumers. It is called
      * under the shard's lock, so it must be fast.
      */
-    public void onReady(Shard.ReadinessListener listener) {
+    public void setReadinessListener(Shard.ReadinessListener listener) {
         for (Shard shard : shards) {
             shard.lock();
             try {
-                shard.onReady(listener);
+                shard.setReadinessListener(listener);
             } finally {
                 shard.unlock();
             }
@@ -150,11 +150,11 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     }
 
     /** Changes which access statistics are kept. */
-    public void trackAccess(LruLfuMode mode) {
+    public void setAccessTracking(LruLfuMode mode) {
         for (Shard shard : shards) {
             shard.lockForInspection();
             try {
-                shard.trackAccess(mode);
+                shard.setAccessTracking(mode);
             } finally {
                 shard.unlock();
             }
@@ -229,7 +229,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     public boolean reclaimMemory() {
         boolean more = false;
         for (Shard shard : shards) {
-            if (shard.locking().tryLock()) {
+            if (shard.shardLock().tryLock()) {
                 try {
                     more |= shard.reclaimMemory();
                 } finally {
@@ -257,7 +257,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
      * logged yet.
      */
     @Override
-    public long appliedSequence(int shard) {
+    public long sequenceForMetrics(int shard) {
         Shard target = shards[shard];
         target.lockForInspection();
         try {
@@ -350,7 +350,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     }
 
     @Override
-    public void restoreEnd(int shard, long sequence, long time) {
+    public void completeRestore(int shard, long sequence, long time) {
         Shard target = shards[shard];
         target.lock();
         try {

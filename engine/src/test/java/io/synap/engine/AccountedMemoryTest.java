@@ -94,7 +94,7 @@ final class AccountedMemoryTest {
 
     @Test
     void reportedMemoryMatchesAllocatedMemoryForLeasedQueueMessages() {
-        apply(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
+        apply(new QueueOperation.Configure(QUEUE, QueueOperation.ConfigureMode.CREATE, Map.of()));
         QueueOperation.Message message =
                 new QueueOperation.Message(Bytes.of(new byte[100]), -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
         for (int i = 0; i < 150; i++) {

@@ -131,7 +131,7 @@ class CollectionModelTest {
         CollectionReferenceModel present = model.get(key);
         int choice = random.nextInt(1000);
         if (choice < 60) {
-            var _ = apply(new ShardControlOperation.Advance(1 + random.nextInt(100), List.of()));
+            var _ = apply(new ShardControlOperation.ExpireDueItems(1 + random.nextInt(100), List.of()));
         } else if (choice < 64) {
             assertThat(apply(new KvOperation.Delete(bytes(key), EngineFixture.ALWAYS, false, false))
                             .applied())
@@ -194,9 +194,9 @@ class CollectionModelTest {
         items.open(shard, entry, store.now);
         assertThat(KeyValueEntry.deadline(entry)).isEqualTo(expected.deadline);
         List<Row> read = checkRows(items, rows);
-        if (KeyValueEntry.has(entry, KeyValueEntry.INTEGERS)) {
+        if (KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.INTEGERS)) {
             assertThat(read).isSortedAccordingTo(Comparator.comparingLong(row -> Long.parseLong(row.member())));
-        } else if (items.isSmall() && expected.type == ValueType.HASH) {
+        } else if (items.isPacked() && expected.type == ValueType.HASH) {
             assertThat(read).isEqualTo(rows);
         }
         if (expected.type != ValueType.LIST) {
@@ -239,13 +239,13 @@ class CollectionModelTest {
             assertThat(items.find(text.address(), member.length()) ? row(items) : null)
                     .isEqualTo(row);
             if (expected.type == ValueType.SORTED_SET) {
-                assertThat(items.rankOf(text.address(), member.length())).isEqualTo(rows.indexOf(row));
+                assertThat(items.seekToMember(text.address(), member.length())).isEqualTo(rows.indexOf(row));
                 double score = row == null ? history.score() : row.score();
-                assertThat(items.countBelow(score, false))
+                assertThat(items.countBelowScore(score, false))
                         .isEqualTo(rows.stream()
                                 .filter(each -> each.score() < score)
                                 .count());
-                assertThat(items.countBelow(score, true))
+                assertThat(items.countBelowScore(score, true))
                         .isEqualTo(rows.stream()
                                 .filter(each -> each.score() <= score)
                                 .count());
@@ -296,7 +296,7 @@ class CollectionModelTest {
             }
         } else if (random.nextInt(3) == 0
                 && !open.image.next((address, length) -> open.target.restoreItems(index, address, length))) {
-            open.target.restoreEnd(index, open.image.sequence(), open.image.time());
+            open.target.completeRestore(index, open.image.sequence(), open.image.time());
             Shard restored = open.target.shard(index);
             assertThat(List.of(restored.digest(), restored.digest(PART), restored.usedBytes()))
                     .isEqualTo(List.of(open.digest, open.partDigest, open.usedBytes));

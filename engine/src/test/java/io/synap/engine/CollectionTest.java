@@ -106,9 +106,9 @@ class CollectionTest {
                 new Border(ValueType.SORTED_SET, 128, CollectionTest::scored, "listpack", "skiplist"),
                 new Border(ValueType.LIST, 512, CollectionTest::member, "listpack", "quicklist"))) {
             put(each.type, KEY, 0, each.items, each.item);
-            assertThat(CollectionCursor.encoding(entry(KEY))).isEqualTo(each.small);
+            assertThat(CollectionCursor.redisEncodingName(entry(KEY))).isEqualTo(each.small);
             put(each.type, KEY, each.items, each.items + 1, each.item);
-            assertThat(CollectionCursor.encoding(entry(KEY))).isEqualTo(each.large);
+            assertThat(CollectionCursor.redisEncodingName(entry(KEY))).isEqualTo(each.large);
             store.delete(KEY);
         }
     }
@@ -167,7 +167,7 @@ class CollectionTest {
                 new KvOperation.IncrementFloat(key, one),
                 new KvOperation.Append(key, one),
                 new KvOperation.SetRange(key, 0, Bytes.EMPTY),
-                new KvOperation.Take(key, 1, 10),
+                new KvOperation.AcquireTokens(key, 1, 10),
                 new KvOperation.Set(key, one, EngineFixture.NO_EXPIRY, EngineFixture.ALWAYS, true),
                 new KvOperation.Delete(key, EngineFixture.ALWAYS, false, true))) {
             assertThat(store.apply(each).rejection()).as("%s", each).isEqualTo(ErrorCode.WRONG_TYPE);
@@ -197,7 +197,8 @@ class CollectionTest {
     @Test
     void onlyThePushThatCreatesAListWakesBlockedClients() {
         List<String> ready = new ArrayList<>();
-        store.engine.onReady((index, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
+        store.engine.setReadinessListener(
+                (index, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
 
         put(ValueType.LIST, "list", 0, 1, CollectionTest::member);
         put(ValueType.LIST, "list", 0, 1, CollectionTest::member);
@@ -325,7 +326,7 @@ class CollectionTest {
         long text = RespText.putAscii(key, KEY);
         RawMemory.putByte(text, (byte) 'm');
         for (int from = 0; from < members; from += 1000) {
-            out.put(ValueType.SORTED_SET, key, KEY.length(), 0);
+            out.beginPut(ValueType.SORTED_SET, key, KEY.length(), 0);
             for (int i = from; i < from + 1000; i++) {
                 out.member(text, (int) (RespText.putLong(text + 1, i) - text)).score((double) (i * 7919L % members));
             }

@@ -209,7 +209,7 @@ final class CopyOnWriteShardImageTest {
             Bytes payload = Bytes.utf8("v".repeat(20_000));
             var message = new QueueOperation.Message(payload, -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
             Shard shard = store.shardOf("{k}queue");
-            store.apply(shard, new QueueOperation.Configure(queue, QueueOperation.Mode.EITHER, Map.of()));
+            store.apply(shard, new QueueOperation.Configure(queue, QueueOperation.ConfigureMode.EITHER, Map.of()));
             store.apply(shard, new QueueOperation.Publish(queue, Collections.nCopies(200, message)));
             try (ShardImage image = store.engine.openImage(shard.index())) {
                 receive(store, shard, queue, 50);

@@ -56,7 +56,7 @@ class CpuCachePrefetcherTest {
             taken.lock();
             CpuCachePrefetcher ahead = new CpuCachePrefetcher(store.engine);
             look(ahead, List.of("a", "b", "a", "c"));
-            assertThat(taken.locking().tryLock()).isFalse();
+            assertThat(taken.shardLock().tryLock()).isFalse();
             taken.unlock();
             assertThat(freeLocks(store)).isEqualTo(HashSlots.SHARDS);
         }
@@ -148,7 +148,7 @@ class CpuCachePrefetcherTest {
         return IntStream.range(0, HashSlots.SHARDS)
                 .filter(i -> {
                     Shard shard = store.engine.shard(i);
-                    boolean free = shard.locking().tryLock();
+                    boolean free = shard.shardLock().tryLock();
                     if (free) {
                         shard.unlock();
                     }

@@ -73,7 +73,7 @@ final class DatabaseImageTest {
                 while (more) {
                     more = image.next((address, length) -> copy.engine.restoreItems(shard.index(), address, length));
                 }
-                copy.engine.restoreEnd(shard.index(), image.sequence(), image.time());
+                copy.engine.completeRestore(shard.index(), image.sequence(), image.time());
                 assertThat(copy.engine.shard(shard.index()).digest()).isEqualTo(each.getKey());
             }
         }

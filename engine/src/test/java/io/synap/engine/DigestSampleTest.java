@@ -76,7 +76,7 @@ final class DigestSampleTest {
 
     @Test
     void sampledChecksumsDetectOneDifferingQueueMessageBetweenTwoShardCopies() {
-        Operation create = new QueueOperation.Configure(NAME, QueueOperation.Mode.EITHER, Map.of());
+        Operation create = new QueueOperation.Configure(NAME, QueueOperation.ConfigureMode.EITHER, Map.of());
         assertThat(differences(
                         ITEMS,
                         777,

@@ -91,7 +91,7 @@ final class EngineFixture implements AutoCloseable {
     }
 
     OperationOutcome advance(Shard shard, long itemsMax) {
-        return apply(shard, new ShardControlOperation.Advance(itemsMax));
+        return apply(shard, new ShardControlOperation.ExpireDueItems(itemsMax));
     }
 
     @Nullable
@@ -124,7 +124,7 @@ final class EngineFixture implements AutoCloseable {
 
     Shard shardOf(String key) {
         return withEncoded(new KvOperation.Persist(Bytes.utf8(key)), operation -> {
-            long name = EncodedOperation.key(operation);
+            long name = EncodedOperation.keyAddress(operation);
             int length = EncodedOperation.keyLength(operation);
             return engine.shard(HashSlots.shardOf(name, length));
         });
@@ -144,7 +144,8 @@ final class EngineFixture implements AutoCloseable {
     }
 
     private Shard shardOfEncoded(long operation) {
-        return engine.shard(HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        return engine.shard(
+                HashSlots.shardOf(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
 
     @Override

@@ -101,8 +101,8 @@ final class ExclusiveGroupFixture {
     ExclusiveGroupState stateOrNull() {
         return EngineFixture.withEncoded(
                 new Heartbeat(name, Bytes.EMPTY),
-                operation ->
-                        shard().topics().group(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+                operation -> shard().topics()
+                        .group(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
 
     ExclusiveGroupState state() {

@@ -50,7 +50,7 @@ final class ExclusiveGroupReferenceModel {
         Session present = members.get(join.member());
         if (present != null && join.generation() != 0) {
             renew(join.member(), now);
-            boolean stops = join.generation() == TopicOperation.Join.NO_RELEASE && releasing.remove(join.member());
+            boolean stops = join.generation() == TopicOperation.Join.NON_COOPERATIVE && releasing.remove(join.member());
             if ((stops || join.generation() == generation) && held.values().removeIf(join.member()::equals)) {
                 nextGeneration();
             }

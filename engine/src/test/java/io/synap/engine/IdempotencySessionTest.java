@@ -266,7 +266,8 @@ final class IdempotencySessionTest {
 
     @Test
     void retryOfABatchPublishOrBatchAckReturnsTheOriginalResults() {
-        store.apply(shard, new QueueOperation.Configure(Bytes.utf8("k"), QueueOperation.Mode.CREATE, Map.of()));
+        store.apply(
+                shard, new QueueOperation.Configure(Bytes.utf8("k"), QueueOperation.ConfigureMode.CREATE, Map.of()));
         Items published = items(in(ALICE, 1, 1, 0, publish(5_000)));
         assertThat(published.numbers()).hasSize(5_000);
         assertThat(items(in(ALICE, 1, 1, 0, publish(5_000)))).isEqualTo(published);

@@ -126,7 +126,7 @@ final class KeyDeterminismTest {
             RawMemory.copy(bytes, 0, address, bytes.length);
             target.restoreItems(shard, address, bytes.length);
         }
-        target.restoreEnd(shard, source.sequence(), source.time());
+        target.completeRestore(shard, source.sequence(), source.time());
     }
 
     private static EngineFixture store(long hashSeed) {

@@ -61,7 +61,7 @@ final class KeyspaceReferenceModel {
             case KvOperation.IncrementFloat increment -> incrementFloat(increment, now);
             case KvOperation.Append append -> append(append, now);
             case KvOperation.SetRange range -> setRange(range, now);
-            case KvOperation.Take take -> take(take, now);
+            case KvOperation.AcquireTokens take -> take(take, now);
             case KvOperation.Flush ignored -> removed(items.size(), List.copyOf(items.keySet()));
             case QueueOperation queue -> throw new IllegalArgumentException("no operation on keys: " + queue);
             case SharedGroupOperation group -> throw new IllegalArgumentException("keys only: " + group);
@@ -71,16 +71,16 @@ final class KeyspaceReferenceModel {
             case TopicOperation topic -> throw new IllegalArgumentException("keys only: " + topic);
             case CollectionOperation change -> throw new IllegalArgumentException("strings only: " + change);
             case SystemRecordOperation change -> throw new IllegalArgumentException("keys only: " + change);
-            case ShardControlOperation.Remember _,
+            case ShardControlOperation.CacheReply _,
                     ShardControlOperation.SetPlacement _,
                     ShardControlOperation.MigrationChunk _,
-                    ShardControlOperation.Hold _,
-                    ShardControlOperation.Load _ -> throw new IllegalArgumentException("no moves");
-            case ShardControlOperation.Skip ignored -> {
+                    ShardControlOperation.RetainHistoryFiles _,
+                    ShardControlOperation.LoadMigrationChunks _ -> throw new IllegalArgumentException("no moves");
+            case ShardControlOperation.SkipSequences ignored -> {
                 sequence += EpochSequenceNumbers.SKIPPED - 1;
                 applied = true;
             }
-            case ShardControlOperation.Advance advance -> {
+            case ShardControlOperation.ExpireDueItems advance -> {
                 List<Bytes> due = items.entrySet().stream()
                         .filter(e -> e.getValue().deadline() != 0)
                         .filter(e -> e.getValue().deadline() <= now)
@@ -232,7 +232,7 @@ final class KeyspaceReferenceModel {
         }
     }
 
-    private void take(KvOperation.Take take, long now) {
+    private void take(KvOperation.AcquireTokens take, long now) {
         Item item = item(take.key(), now);
         String text = item == null ? "gcra:0" : text(item.value());
         if (!text.matches("gcra:[0-9]{1,19}")) {

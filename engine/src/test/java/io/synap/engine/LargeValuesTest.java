@@ -32,14 +32,16 @@ final class LargeValuesTest {
     @Test
     void appendToALargeValueDoesNotCopyItsExistingChunks() {
         store.set("k", "0123456789abcdef".repeat(5_000));
-        Long first = store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.pieces(entry), 0));
+        Long first =
+                store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.largeValueAddress(entry), 0));
         StringBuilder expected = new StringBuilder("0123456789abcdef".repeat(5_000));
         for (int i = 0; i < 500; i++) {
             String part = Integer.toString(i).repeat(100 + i % 1_000);
             store.apply(new KvOperation.Append(KEY, Bytes.utf8(part)));
             expected.append(part);
         }
-        Long same = store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.pieces(entry), 0));
+        Long same =
+                store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.largeValueAddress(entry), 0));
         assertThat(same).isEqualTo(first);
         assertThat(store.get("k")).isEqualTo(expected.toString());
         long grown = shard.usedBytes();

@@ -34,8 +34,8 @@ final class NamedExpiryTest {
             return taken.size() >= namesMax;
         }
 
-        ShardControlOperation.Advance logged(long itemsMax) {
-            return new ShardControlOperation.Advance(isFull() ? taken.size() : itemsMax, taken);
+        ShardControlOperation.ExpireDueItems logged(long itemsMax) {
+            return new ShardControlOperation.ExpireDueItems(isFull() ? taken.size() : itemsMax, taken);
         }
     }
 
@@ -70,7 +70,7 @@ final class NamedExpiryTest {
                 store.now = history.now;
                 Operation logged = operation;
                 boolean applied;
-                if (operation instanceof ShardControlOperation.Advance advance) {
+                if (operation instanceof ShardControlOperation.ExpireDueItems advance) {
                     Names names = new Names(1 + random.nextInt(3));
                     applied = advance(store, shard, advance.itemsMax(), names).applied();
                     logged = names.logged(advance.itemsMax());
@@ -92,7 +92,7 @@ final class NamedExpiryTest {
     }
 
     private static OperationOutcome advance(EngineFixture store, Shard shard, long itemsMax, OperationResultSink sink) {
-        return EngineFixture.withEncoded(new ShardControlOperation.Advance(itemsMax), address -> {
+        return EngineFixture.withEncoded(new ShardControlOperation.ExpireDueItems(itemsMax), address -> {
             shard.lock();
             try {
                 shard.apply(address, store.now, store.outcome, sink);

@@ -42,15 +42,16 @@ final class RandomKeyOperations {
             case 0, 1 -> new KvOperation.Delete(key, condition(), false, random.nextBoolean());
             case 2 -> new KvOperation.Expire(key, deadline(), rule());
             case 3 -> new KvOperation.Persist(key);
-            case 20, 21 -> new KvOperation.Take(limiter(), random.nextInt(40_000_000), random.nextInt(90_000_000));
+            case 20, 21 ->
+                new KvOperation.AcquireTokens(limiter(), random.nextInt(40_000_000), random.nextInt(90_000_000));
             case 4, 5 -> new KvOperation.Increment(key, random.nextLong() >> random.nextInt(64));
             case 6 -> new KvOperation.IncrementFloat(key, number());
             case 7, 8 -> new KvOperation.Append(key, value());
             case 9, 10 -> new KvOperation.SetRange(key, random.nextInt(-1, 60_000) / 3, value());
             case 11 ->
                 random.nextInt(500) == 0
-                        ? new ShardControlOperation.Skip()
-                        : new ShardControlOperation.Advance(random.nextInt(5));
+                        ? new ShardControlOperation.SkipSequences()
+                        : new ShardControlOperation.ExpireDueItems(random.nextInt(5));
             default -> new KvOperation.Set(key, value(), expiry(), condition(), random.nextBoolean());
         };
     }
@@ -61,7 +62,7 @@ final class RandomKeyOperations {
         return Bytes.utf8(TAG + which + "k".repeat(which % 23));
     }
 
-    /** Usually one that only {@link KvOperation.Take} uses. */
+    /** Usually one that only {@link KvOperation.AcquireTokens} uses. */
     private Bytes limiter() {
         return random.nextInt(10) == 0 ? key() : Bytes.utf8(TAG + "limiter" + random.nextInt(5));
     }

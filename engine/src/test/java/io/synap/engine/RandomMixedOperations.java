@@ -58,7 +58,7 @@ final class RandomMixedOperations {
             case 5, 6 -> room();
             case 7, 8 -> group();
             case 9 -> records.next(random.nextInt(1_000));
-            default -> new ShardControlOperation.Advance(1 + random.nextInt(60));
+            default -> new ShardControlOperation.ExpireDueItems(1 + random.nextInt(60));
         };
         boolean alone = operation instanceof ShardControlOperation || operation instanceof KvOperation.Flush;
         return alone || random.nextInt(4) > 0 ? operation : inSession(operation);
@@ -82,7 +82,7 @@ final class RandomMixedOperations {
             case 0 ->
                 new QueueOperation.Configure(
                         queue,
-                        QueueOperation.Mode.EITHER,
+                        QueueOperation.ConfigureMode.EITHER,
                         Map.of(
                                 QueueSetting.MAX_DEPTH,
                                 random.nextInt(2) * 80L,

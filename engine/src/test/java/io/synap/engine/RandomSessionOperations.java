@@ -46,7 +46,7 @@ final class RandomSessionOperations {
     Operation next() {
         if (random.nextInt(200) == 0) {
             keys.now += random.nextLong(IdempotencyLimits.IDLE_MILLIS / 2);
-            return new ShardControlOperation.Advance(random.nextInt(4));
+            return new ShardControlOperation.ExpireDueItems(random.nextInt(4));
         }
         Operation operation = keys.next();
         boolean keyed =

@@ -71,12 +71,12 @@ final class RandomTopicOperations {
             case 0 -> 0;
             case 1, 2 -> Math.max(generation, 0);
             case 3 -> TopicOperation.Join.UNSPECIFIED;
-            default -> TopicOperation.Join.NO_RELEASE;
+            default -> TopicOperation.Join.NON_COOPERATIVE;
         };
     }
 
-    private ShardControlOperation.Advance advance() {
-        return new ShardControlOperation.Advance(random.nextInt(4));
+    private ShardControlOperation.ExpireDueItems advance() {
+        return new ShardControlOperation.ExpireDueItems(random.nextInt(4));
     }
 
     private List<PartitionOffset> offsets() {

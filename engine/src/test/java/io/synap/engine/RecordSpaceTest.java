@@ -77,7 +77,7 @@ final class RecordSpaceTest {
             store.apply(shard, new SystemRecordOperation.Put(name, Bytes.utf8("secret"), 0));
             store.apply(shard, new KvOperation.Flush());
             store.now = Long.MAX_VALUE >> 1;
-            store.apply(shard, new ShardControlOperation.Advance(100));
+            store.apply(shard, new ShardControlOperation.ExpireDueItems(100));
             assertThat(shard.records().find(name.toArray())).isNotNull();
             assertThat(shard.keyCount()).isZero();
         }

@@ -53,7 +53,7 @@ final class SessionDeterminismTest {
                 Supplier<String> context = () -> step + ": " + operation;
                 switch (operation) {
                     case IdempotentOperation idempotent -> check(context, idempotent, store, outcome);
-                    case ShardControlOperation.Advance advance -> check(context, advance, store, outcome);
+                    case ShardControlOperation.ExpireDueItems advance -> check(context, advance, store, outcome);
                     default -> {
                         keys.apply(operation, store.now);
                         assertThat(outcome.applied()).as(context).isEqualTo(keys.applied);
@@ -100,7 +100,7 @@ final class SessionDeterminismTest {
 
     private void check(
             Supplier<String> context,
-            ShardControlOperation.Advance advance,
+            ShardControlOperation.ExpireDueItems advance,
             EngineFixture store,
             OperationOutcome outcome) {
         long now = Math.max(store.now, keys.time);

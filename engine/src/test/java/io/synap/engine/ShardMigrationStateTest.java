@@ -152,7 +152,7 @@ final class ShardMigrationStateTest {
         for (int i = 0; i < operations; i++) {
             Operation operation = history.next();
             // Members of a cluster skip no numbers, and write no records in sessions.
-            boolean never = operation instanceof ShardControlOperation.Skip
+            boolean never = operation instanceof ShardControlOperation.SkipSequences
                     || (operation instanceof IdempotentOperation idempotent
                             && idempotent.operation() instanceof SystemRecordOperation);
             byte[] encoded = never ? new byte[0] : group.execute(operation);
@@ -178,7 +178,7 @@ final class ShardMigrationStateTest {
             to.step(new ShardControlOperation.MigrationChunk(Bytes.of(Arrays.copyOfRange(all, at, end))));
             at = end;
         }
-        to.step(new ShardControlOperation.Load(from.shard.sequence()));
+        to.step(new ShardControlOperation.LoadMigrationChunks(from.shard.sequence()));
     }
 
     private static long hashOf(long entry) {

@@ -59,7 +59,7 @@ final class ShardTest {
 
     private void setAndGet(Shard shard, long operation, int times) {
         OperationOutcome outcome = store.outcome;
-        long key = EncodedOperation.key(operation);
+        long key = EncodedOperation.keyAddress(operation);
         for (int i = 0; i < times; i++) {
             shard.lock();
             shard.apply(operation, store.now + i % 500, outcome, OperationResultSink.NONE);
@@ -194,7 +194,7 @@ final class ShardTest {
         for (int i = 0; i < 3; i++) {
             store.set("{k}" + i, "v");
         }
-        long entry = shard.evictionCandidate(EvictionPolicy.ALLKEYS_LRU, 5, 0, store.now);
+        long entry = shard.selectEvictionCandidate(EvictionPolicy.ALLKEYS_LRU, 5, 0, store.now);
         assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}cold");
         assertThat(KeyValueEntry.idleMillis(entry, store.now)).isEqualTo(60_000);
         assertThat(store.get("{k}cold")).isEqualTo("v");
@@ -209,7 +209,7 @@ final class ShardTest {
             tracked.now += 60_000;
             Long untracked = tracked.withEntry("k", e -> KeyValueEntry.idleMillis(e, tracked.now));
             assertThat(untracked).isEqualTo(60_000);
-            tracked.engine.trackAccess(LruLfuMode.LRU);
+            tracked.engine.setAccessTracking(LruLfuMode.LRU);
             Long used = tracked.withEntry("k", e -> KeyValueEntry.idleMillis(e, tracked.now));
             assertThat(used).isZero();
         }
@@ -225,7 +225,7 @@ final class ShardTest {
                 }
             }
             Shard shard = lfu.shardOf("{k}");
-            long entry = shard.evictionCandidate(EvictionPolicy.ALLKEYS_LFU, 5, 0, lfu.now);
+            long entry = shard.selectEvictionCandidate(EvictionPolicy.ALLKEYS_LFU, 5, 0, lfu.now);
             assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}2");
             Integer frequency = lfu.withEntry("{k}1", KeyValueEntry::accessFrequency);
             assertThat(frequency).isGreaterThan(5);
@@ -236,13 +236,13 @@ final class ShardTest {
     void volatileTtlEvictsTheKeyThatExpiresFirst() {
         Shard shard = store.shardOf("{k}");
         store.set("{k}stays", "v");
-        assertThat(shard.evictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now))
+        assertThat(shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now))
                 .isZero();
         store.setExpiring("{k}late", "v", 200);
         store.setExpiring("{k}soon", "v", 100);
-        long entry = shard.evictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
+        long entry = shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
         assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}soon");
-        assertThat(shard.evictionCandidate(EvictionPolicy.NOEVICTION, 1, 0, store.now))
+        assertThat(shard.selectEvictionCandidate(EvictionPolicy.NOEVICTION, 1, 0, store.now))
                 .isZero();
     }
 
@@ -252,15 +252,15 @@ final class ShardTest {
         for (int i = 0; i < 5000; i++) {
             store.set("{k}" + i, "v");
         }
-        assertThat(shard.evictionCandidate(EvictionPolicy.VOLATILE_LRU, 1, 0, store.now))
+        assertThat(shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_LRU, 1, 0, store.now))
                 .isZero();
         store.setExpiring("{k}a", "v", 100);
         store.setExpiring("{k}b", "v", 200);
-        long spared = shard.evictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
+        long spared = shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
         for (EvictionPolicy policy :
                 List.of(EvictionPolicy.VOLATILE_LRU, EvictionPolicy.VOLATILE_LFU, EvictionPolicy.VOLATILE_RANDOM)) {
             for (int random = 0; random < 100; random++) {
-                assertThat(EngineFixture.keyOf(shard.evictionCandidate(policy, random, spared, store.now)))
+                assertThat(EngineFixture.keyOf(shard.selectEvictionCandidate(policy, random, spared, store.now)))
                         .asString()
                         .isEqualTo("{k}b");
             }
@@ -280,7 +280,7 @@ final class ShardTest {
             Shard shard = lru.shardOf("{k}");
             List<String> chosen = new ArrayList<>();
             for (int random = 0; random < 200; random++) {
-                long entry = shard.evictionCandidate(EvictionPolicy.VOLATILE_LRU, random, 0, lru.now);
+                long entry = shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_LRU, random, 0, lru.now);
                 chosen.add(new String(EngineFixture.keyOf(entry), StandardCharsets.UTF_8));
             }
             assertThat(chosen).filteredOn(key -> key.contains("idle")).hasSizeGreaterThan(190);
@@ -291,16 +291,16 @@ final class ShardTest {
     @Test
     void randomKeySamplingReachesEveryUnexpiredKey() {
         Shard shard = store.shardOf("{k}");
-        assertThat(shard.scanner().random(1, store.now)).isZero();
+        assertThat(shard.scanner().randomEntry(1, store.now)).isZero();
         store.setExpiring("{k}expired", "v", 1);
         store.now += 1;
-        assertThat(shard.scanner().random(1, store.now)).isZero();
+        assertThat(shard.scanner().randomEntry(1, store.now)).isZero();
         for (int i = 0; i < 20; i++) {
             store.set("{k}" + i, "v");
         }
         Set<String> drawn = new HashSet<>();
         for (int i = 0; i < 5_000; i++) {
-            byte[] key = EngineFixture.keyOf(shard.scanner().random(i, store.now));
+            byte[] key = EngineFixture.keyOf(shard.scanner().randomEntry(i, store.now));
             drawn.add(new String(key, StandardCharsets.US_ASCII));
         }
         assertThat(drawn).hasSize(20).doesNotContain("{k}expired");
@@ -335,8 +335,8 @@ final class ShardTest {
             thread.join();
         }
         assertThat(store.get("k")).isEqualTo("300000");
-        assertThat(shard.locking().tryLock()).isTrue();
-        assertThat(shard.locking().tryLock()).isFalse();
+        assertThat(shard.shardLock().tryLock()).isTrue();
+        assertThat(shard.shardLock().tryLock()).isFalse();
         shard.unlock();
     }
 

@@ -45,7 +45,7 @@ final class TopicDeterminismTest {
                 OperationOutcome outcome = store.apply(shard, operation);
                 int step = i;
                 Supplier<String> context = () -> step + ": " + operation;
-                if (operation instanceof ShardControlOperation.Advance advance) {
+                if (operation instanceof ShardControlOperation.ExpireDueItems advance) {
                     expire(store, advance, outcome, context);
                 } else if (operation instanceof TopicOperation.ResumeSessions) {
                     boolean any = false;
@@ -105,7 +105,7 @@ final class TopicDeterminismTest {
     /** Removes as many expired members as allowed, the earliest first. */
     private void expire(
             EngineFixture store,
-            ShardControlOperation.Advance advance,
+            ShardControlOperation.ExpireDueItems advance,
             OperationOutcome outcome,
             Supplier<String> context) {
         List<Long> due = new ArrayList<>();

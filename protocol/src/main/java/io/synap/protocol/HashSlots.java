@@ -25,7 +25,7 @@ public final class HashSlots {
     private static final int SLOTS_PER_SHARD_BITS = 8;
     private static final long ONES = 0x0101_0101_0101_0101L;
     private static final long HIGH_BITS = 0x8080_8080_8080_8080L;
-    private static final char[] CRC16 = tables();
+    private static final char[] CRC16_TABLES = buildCrcTables();
 
     private HashSlots() {}
 
@@ -54,7 +54,7 @@ public final class HashSlots {
     }
 
     public static int slotOf(long name, int length) {
-        int crc = crc16(name, length);
+        int crc = crc16WithBraceFlag(name, length);
         // A negative CRC signals that the name has an opening brace, so it may have a hash tag.
         return (crc < 0 ? crc16OfTag(name, length, crc) : crc) & (SLOTS - 1);
     }
@@ -63,15 +63,15 @@ public final class HashSlots {
     private static int crc16OfTag(long name, int length, int wholeNameCrc) {
         int open = indexOf(name, 0, length, '{');
         int close = indexOf(name, open + 1, length, '}');
-        return close > open + 1 ? crc16(name + open + 1, close - open - 1) : wholeNameCrc;
+        return close > open + 1 ? crc16WithBraceFlag(name + open + 1, close - open - 1) : wholeNameCrc;
     }
 
     private static int indexOf(long name, int from, int length, char character) {
         int i = from;
         for (; i + 8 <= length; i += 8) {
-            long found = matches(RawMemory.getLong(name + i), character);
-            if (found != 0) {
-                return i + (Long.numberOfTrailingZeros(found) >>> 3);
+            long matchMask = matchingByteMask(RawMemory.getLong(name + i), character);
+            if (matchMask != 0) {
+                return i + (Long.numberOfTrailingZeros(matchMask) >>> 3);
             }
         }
         for (; i < length; i++) {
@@ -86,7 +86,7 @@ public final class HashSlots {
      * Searches eight bytes for a character at once (SWAR): XOR turns matching bytes into zero, and the subtraction
      * detects them. Returns 0 if it is absent; otherwise the lowest set bit lies in the first matching byte.
      */
-    private static long matches(long bytes, char character) {
+    private static long matchingByteMask(long bytes, char character) {
         long differing = bytes ^ (character * ONES);
         return (differing - ONES) & ~differing & HIGH_BITS;
     }
@@ -95,15 +95,15 @@ public final class HashSlots {
      * Returns the CRC in the lower 16 bits, with the sign bit set if the text has an opening brace. Leading zero bytes
      * do not change this CRC, so the first word is padded with them, and all other words are complete.
      */
-    private static int crc16(long address, int length) {
+    private static int crc16WithBraceFlag(long address, int length) {
         int firstWordBytes = ((length - 1) & 7) + 1;
-        long bytes = (length >= 8 ? RawMemory.getLong(address) : RawMemory.getBytes(address, length))
+        long bytes = (length >= 8 ? RawMemory.getLong(address) : RawMemory.getPartialLong(address, length))
                 << (64 - 8 * firstWordBytes);
-        long braces = matches(bytes, '{');
+        long braces = matchingByteMask(bytes, '{');
         int crc = crc16OfEight(0, bytes);
         for (long at = address + firstWordBytes, end = address + length; at < end; at += 8) {
             bytes = RawMemory.getLong(at);
-            braces |= matches(bytes, '{');
+            braces |= matchingByteMask(bytes, '{');
             crc = crc16OfEight(crc, bytes);
         }
         return braces == 0 ? crc : crc | Integer.MIN_VALUE;
@@ -113,18 +113,18 @@ public final class HashSlots {
      * Processes eight bytes in one step (slicing-by-8). Each byte has its own table, so the lookups are independent.
      */
     private static int crc16OfEight(int crc, long bytes) {
-        return CRC16[(7 << 8) + (int) ((bytes ^ (crc >>> 8)) & 0xff)]
-                ^ CRC16[(6 << 8) + (int) (((bytes >>> 8) ^ crc) & 0xff)]
-                ^ CRC16[(5 << 8) + (int) ((bytes >>> 16) & 0xff)]
-                ^ CRC16[(4 << 8) + (int) ((bytes >>> 24) & 0xff)]
-                ^ CRC16[(3 << 8) + (int) ((bytes >>> 32) & 0xff)]
-                ^ CRC16[(2 << 8) + (int) ((bytes >>> 40) & 0xff)]
-                ^ CRC16[(1 << 8) + (int) ((bytes >>> 48) & 0xff)]
-                ^ CRC16[(int) (bytes >>> 56)];
+        return CRC16_TABLES[(7 << 8) + (int) ((bytes ^ (crc >>> 8)) & 0xff)]
+                ^ CRC16_TABLES[(6 << 8) + (int) (((bytes >>> 8) ^ crc) & 0xff)]
+                ^ CRC16_TABLES[(5 << 8) + (int) ((bytes >>> 16) & 0xff)]
+                ^ CRC16_TABLES[(4 << 8) + (int) ((bytes >>> 24) & 0xff)]
+                ^ CRC16_TABLES[(3 << 8) + (int) ((bytes >>> 32) & 0xff)]
+                ^ CRC16_TABLES[(2 << 8) + (int) ((bytes >>> 40) & 0xff)]
+                ^ CRC16_TABLES[(1 << 8) + (int) ((bytes >>> 48) & 0xff)]
+                ^ CRC16_TABLES[(int) (bytes >>> 56)];
     }
 
     /** Table k contains at b the remainder of byte b followed by k zero bytes. */
-    private static char[] tables() {
+    private static char[] buildCrcTables() {
         char[] tables = new char[8 << 8];
         for (int i = 0; i < 256; i++) {
             int crc = i << 8;

@@ -16,7 +16,7 @@ import java.util.Arrays;
  */
 public final class TopicPartitioner {
     /** The largest number of partitions that a topic can have. */
-    public static final int COUNT_MAX = 1_000_000;
+    public static final int PARTITIONS_MAX = 1_000_000;
 
     private static final int SEED = 0x9747b28c;
     private static final int MULTIPLIER = 0x5bd1e995;
@@ -38,7 +38,7 @@ public final class TopicPartitioner {
         int number = 0;
         int from = room.length;
         for (int placeValue = 1;
-                from > 0 && room[from - 1] >= '0' && room[from - 1] <= '9' && placeValue < COUNT_MAX;
+                from > 0 && room[from - 1] >= '0' && room[from - 1] <= '9' && placeValue < PARTITIONS_MAX;
                 placeValue *= 10) {
             number += (room[--from] - '0') * placeValue;
         }
@@ -57,8 +57,8 @@ public final class TopicPartitioner {
     }
 
     /** The partition that a key in native memory belongs to. */
-    public static int partitionOf(long key, int length, int partitions) {
-        return (murmur2(key, length) & 0x7fff_ffff) % partitions;
+    public static int partitionOf(long keyAddress, int length, int partitions) {
+        return (murmur2(keyAddress, length) & 0x7fff_ffff) % partitions;
     }
 
     static int murmur2(long address, int length) {
@@ -70,11 +70,11 @@ public final class TopicPartitioner {
             hash = (hash * MULTIPLIER) ^ (word * MULTIPLIER);
         }
         if (length > alignedLength) {
-            int rest = 0;
+            int tailBytes = 0;
             for (int i = length - 1; i >= alignedLength; i--) {
-                rest = (rest << 8) | RawMemory.getUnsignedByte(address + i);
+                tailBytes = (tailBytes << 8) | RawMemory.getUnsignedByte(address + i);
             }
-            hash = (hash ^ rest) * MULTIPLIER;
+            hash = (hash ^ tailBytes) * MULTIPLIER;
         }
         hash ^= hash >>> 13;
         hash *= MULTIPLIER;

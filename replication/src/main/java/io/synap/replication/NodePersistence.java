@@ -94,7 +94,7 @@ public final class NodePersistence implements AutoCloseable {
         long logBytes = recovery.replayed() == 0 ? 0 : recovery.replayedBytes();
         this.snapshots = new Snapshotter(
                 files, directory, options.snapshots(), machine, log, historyFiles, manifest, clock, random, logBytes);
-        this.directoryWatch = files.watch(directory, log::checkDirectory);
+        this.directoryWatch = files.watch(directory, log::failIfFilesMissing);
         historyFiles.onRecovered();
         snapshots.start();
         LOG.info("{}: {}", directory, recovery.describe());
@@ -237,7 +237,7 @@ public final class NodePersistence implements AutoCloseable {
                 historyFiles) {
             snapshots.close();
             log.close();
-            long last = log.storedEnd().segment();
+            long last = log.writtenFilePosition().segment();
             manifest.change(m -> m.withSegmentAtLeast(last));
             // Record which history files the data references, so that missing files can be detected.
             historyFiles.writeRequiredList();

@@ -27,7 +27,7 @@ final class ReplicationHistoryFork {
         long position = 0;
         try (FileIoBuffer buffer = new FileIoBuffer(EncodedOperation.PREFIX_BYTES_MAX)) {
             long skip = buffer.address();
-            int length = OperationCodec.encode(new ShardControlOperation.Skip(), skip);
+            int length = OperationCodec.encode(new ShardControlOperation.SkipSequences(), skip);
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 long sequence = EncodedOperation.sequenceAfter(machine.sequence(shard), skip);
                 if (sequence < SEQUENCE_MAX) {

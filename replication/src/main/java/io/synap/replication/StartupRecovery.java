@@ -104,20 +104,20 @@ final class StartupRecovery {
         WalScanResult scan = replay(manifest, snapshotSequences);
         verifyLog(scan, snapshotSequences, manifest);
 
-        StorageManifest continued = continueHistory(manifest, scan);
-        persistResult(scan, continued);
+        StorageManifest updatedManifest = branchHistoryIfNeeded(manifest, scan);
+        truncateLogAndWriteManifest(scan, updatedManifest);
         RecoveryReport report = new RecoveryReport(
                 snapshot,
                 replayedOperations,
                 bytesOf(scan),
                 scan.endState(),
                 scan.sequences(),
-                continued.history(),
+                updatedManifest.history(),
                 clock.millis() - startMillis);
         List<LiveWalSegment> keptSegments = WalFiles.readSegmentStarts(files, directory).stream()
                 .filter(segment -> segment.number() <= scan.end().segment())
                 .toList();
-        return new Outcome(report, continued, keptSegments, scan.end().segment() + 1);
+        return new Outcome(report, updatedManifest, keptSegments, scan.end().segment() + 1);
     }
 
     /** The manifest, or a new one if the directory is empty. */
@@ -182,18 +182,19 @@ final class StartupRecovery {
         }
         // Start at the first segment that the snapshot does not cover, but no later than the segment that the manifest
         // requires. That segment can end with a torn control record even if the snapshot contains all its operations.
-        WalScanResult scan = scan(segmentNumbers, Math.clamp(firstNeededSegment, 0, manifest.segmentAtLeast()));
+        WalScanResult scan =
+                replaySegmentsFrom(segmentNumbers, Math.clamp(firstNeededSegment, 0, manifest.segmentAtLeast()));
         boolean isDamaged =
                 scan.endState() instanceof WalEndState.Broken || !snapshotSequences.isWithin(scan.sequences());
         // The snapshot covers everything before the first needed segment, so damage there loses nothing. Rescan from
         // that segment.
         boolean isHarmless =
                 manifest.segmentAtLeast() < firstNeededSegment && scan.end().segment() < firstNeededSegment;
-        return isDamaged && isHarmless ? scan(segmentNumbers, firstNeededSegment) : scan;
+        return isDamaged && isHarmless ? replaySegmentsFrom(segmentNumbers, firstNeededSegment) : scan;
     }
 
-    private WalScanResult scan(List<Long> segmentNumbers, long from) throws IOException {
-        return new WalScanner(files, directory, this::replayOne)
+    private WalScanResult replaySegmentsFrom(List<Long> segmentNumbers, long from) throws IOException {
+        return new WalScanner(files, directory, this::replayOperation)
                 .scan(segmentNumbers.stream().filter(number -> number >= from).toList());
     }
 
@@ -202,7 +203,7 @@ final class StartupRecovery {
      *
      * @param operation the native address of the encoded operation
      */
-    private void replayOne(int shard, long sequence, long time, long operation) {
+    private void replayOperation(int shard, long sequence, long time, long operation) {
         long current = machine.sequence(shard);
         if (sequence <= current) {
             return;
@@ -262,7 +263,7 @@ final class StartupRecovery {
      * Starts another replication history (comparable to a Redis replication ID) if operations may be missing or the
      * directory is a backup. If the previous start began a history and logged nothing in it, that history is reused.
      */
-    private StorageManifest continueHistory(StorageManifest manifest, WalScanResult scan) {
+    private StorageManifest branchHistoryIfNeeded(StorageManifest manifest, WalScanResult scan) {
         if (isReplica) {
             // Keep the history, and only clear the flag that marks the directory as a backup.
             return manifest.original();
@@ -290,7 +291,7 @@ final class StartupRecovery {
      * Makes the result of the recovery durable. This is the step that changes the directory; after a crash at any
      * point, the next start has the same result.
      */
-    private void persistResult(WalScanResult scan, StorageManifest manifest) throws IOException {
+    private void truncateLogAndWriteManifest(WalScanResult scan, StorageManifest manifest) throws IOException {
         WalFiles.truncateLog(files, directory, scan.end());
         WalFiles.makeDurable(files, directory, scan);
         ManifestFile.write(files, directory, manifest);

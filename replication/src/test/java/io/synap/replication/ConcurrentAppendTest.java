@@ -31,7 +31,7 @@ final class ConcurrentAppendTest {
         List<String> expected = new ArrayList<>();
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(policy), 1)) {
             runThreads(node);
-            node.persistence().snapshots().snapshotNow().join();
+            node.persistence().snapshots().requestSnapshot().join();
             for (int shard = 0; shard < THREADS * 2; shard++) {
                 expected.add(node.state().content(shard));
             }

@@ -42,7 +42,7 @@ final class DataCorruptionTest {
                 node.awaitSynced(position);
             }
             if (snapshots && (i == 20 || i == 40)) {
-                node.persistence().snapshots().snapshotNow().join();
+                node.persistence().snapshots().requestSnapshot().join();
             }
         }
         node.awaitSynced(node.log().appended());
@@ -181,12 +181,12 @@ final class DataCorruptionTest {
     void repairLosesNoWritesWhenSequenceNumbersExceed32Bits() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1)) {
-            node.execute(0, new ShardControlOperation.Load(EpochSequenceNumbers.SKIPPED - 2));
-            node.persistence().snapshots().snapshotNow().join();
+            node.execute(0, new ShardControlOperation.LoadMigrationChunks(EpochSequenceNumbers.SKIPPED - 2));
+            node.persistence().snapshots().requestSnapshot().join();
             for (int i = 0; i < 30; i++) {
                 node.awaitSynced(node.set(0, "key" + i, new byte[4_000]));
                 if (i == 25) {
-                    node.persistence().snapshots().snapshotNow().join();
+                    node.persistence().snapshots().requestSnapshot().join();
                 }
             }
         }
@@ -240,8 +240,8 @@ final class DataCorruptionTest {
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
         node.awaitSynced(node.set(0, "key", new byte[100]));
         Path segment = DIRECTORY.resolve(usedSegments(files).getFirst());
-        long acknowledged = node.log().storedSynced().offset();
-        awaitTrue(() -> node.log().storedEnd().offset() > acknowledged);
+        long acknowledged = node.log().syncedFilePosition().offset();
+        awaitTrue(() -> node.log().writtenFilePosition().offset() > acknowledged);
         files.killProcess();
         node.abandon();
         files.flip(segment, (acknowledged - 20) * 8);
@@ -256,7 +256,7 @@ final class DataCorruptionTest {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
         node.awaitSynced(node.set(0, "kept", new byte[100]));
-        long boundary = node.log().storedSynced().offset();
+        long boundary = node.log().syncedFilePosition().offset();
         node.awaitSynced(node.set(0, "lost", new byte[100]));
         if (closed) {
             node.close();

@@ -170,13 +170,13 @@ final class DiskFailureTest {
             AwaitConditions.awaitTrue(
                     () -> node.log().synced() >= position || node.log().capacity() == LogCapacity.NONE);
             assertThat(node.log().capacity()).isEqualTo(LogCapacity.ENOUGH);
-            node.persistence().snapshots().snapshotNow().join();
+            node.persistence().snapshots().requestSnapshot().join();
 
             files.fillUpFor(path -> false);
             AwaitConditions.awaitTrue(() -> {
                 // This only wakes the writer.
                 node.log().requestSync();
-                return node.log().storedEnd().segment() == 2;
+                return node.log().writtenFilePosition().segment() == 2;
             });
         }
     }
@@ -209,15 +209,15 @@ final class DiskFailureTest {
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1)) {
             node.set(0, "a", new byte[5]);
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
-            assertThatThrownBy(
-                            () -> node.persistence().snapshots().snapshotNow().join())
+            assertThatThrownBy(() ->
+                            node.persistence().snapshots().requestSnapshot().join())
                     .isInstanceOf(CompletionException.class)
                     .hasMessageContaining("No space left");
             assertThat(files.list(TestNode.DIRECTORY)).noneMatch(n -> n.endsWith(".writing"));
             files.fillUpFor(path -> false);
             assertThat(node.log().failed()).isFalse();
             assertThat(node.awaitSynced(node.set(0, "b", new byte[5]))).isTrue();
-            node.persistence().snapshots().snapshotNow().join();
+            node.persistence().snapshots().requestSnapshot().join();
             assertThat(node.persistence().snapshots().completedCount()).isEqualTo(1);
         }
     }
@@ -229,10 +229,10 @@ final class DiskFailureTest {
                 node.set(shard, "a", new byte[5]);
             }
             node.state().failImages(2);
-            node.persistence().snapshots().snapshotNow().join();
+            node.persistence().snapshots().requestSnapshot().join();
             node.state().failImages(3);
-            assertThatThrownBy(
-                            () -> node.persistence().snapshots().snapshotNow().join())
+            assertThatThrownBy(() ->
+                            node.persistence().snapshots().requestSnapshot().join())
                     .hasMessageContaining("too much changed");
         }
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 2)) {
@@ -249,12 +249,12 @@ final class DiskFailureTest {
             for (int i = 0; i < 40; i++) {
                 node.set(i % 4, "key" + i, new byte[300]);
             }
-            node.persistence().snapshots().snapshotNow().join();
+            node.persistence().snapshots().requestSnapshot().join();
             node.awaitSynced(node.set(5, "after", new byte[5]));
             each.cutPowerAfter(cut);
             node.persistence()
                     .snapshots()
-                    .snapshotNow()
+                    .requestSnapshot()
                     .exceptionally(e -> null)
                     .join();
             each.cutPower();
@@ -274,7 +274,7 @@ final class DiskFailureTest {
             for (int i = 0; i < 300; i++) {
                 node.set(i % 4, "key" + i, new byte[300]);
                 if (i % 60 == 59) {
-                    node.persistence().snapshots().snapshotNow().join();
+                    node.persistence().snapshots().requestSnapshot().join();
                 }
             }
             assertThat(files.list(TestNode.DIRECTORY))
@@ -297,7 +297,7 @@ final class DiskFailureTest {
                 if (i % 60 == 59) {
                     node.persistence()
                             .snapshots()
-                            .snapshotNow()
+                            .requestSnapshot()
                             .exceptionally(e -> null)
                             .join();
                 }
@@ -306,7 +306,7 @@ final class DiskFailureTest {
             assertThat(kept.getFirst()).isEqualTo(2);
             assertThat(kept.getLast() - kept.getFirst()).isEqualTo(kept.size() - 1);
             files.failDeletions(path -> false);
-            node.persistence().snapshots().snapshotNow().join();
+            node.persistence().snapshots().requestSnapshot().join();
             assertThat(WalSegmentNames.list(files, TestNode.DIRECTORY).getFirst())
                     .isGreaterThan(2);
         }

@@ -98,7 +98,7 @@ public final class FakeStateMachine implements StateMachine {
             }
             switch (OperationCodec.decode(operation)) {
                 case KvOperation.Set set -> it.values.put(set.key().toString(), new Value(set.value(), sequence));
-                case ShardControlOperation.Skip _, ShardControlOperation.Load _ -> {}
+                case ShardControlOperation.SkipSequences _, ShardControlOperation.LoadMigrationChunks _ -> {}
                 default -> throw new IllegalStateException("only sets are known here");
             }
             it.sequence = sequence;
@@ -131,7 +131,7 @@ public final class FakeStateMachine implements StateMachine {
     }
 
     @Override
-    public void restoreEnd(int shard, long sequence, long time) {
+    public void completeRestore(int shard, long sequence, long time) {
         Shard it = shards.get(shard);
         it.sequence = sequence;
         it.time = time;

@@ -18,7 +18,7 @@ final class IncomingCopyTest {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "key", new byte[1]);
             // The other server's snapshot can have the same name.
-            announced = node.persistence().snapshots().snapshotNow().join();
+            announced = node.persistence().snapshots().requestSnapshot().join();
         }
 
         // It stays open, as that of a process that was killed.

@@ -80,7 +80,7 @@ final class InterruptedRepairTest {
             for (int step = random.nextInt(60); step > 0; step--) {
                 node.set(random.nextInt(5), "key" + random.nextInt(9), new byte[random.nextInt(400)]);
                 if (random.nextInt(15) == 0) {
-                    node.persistence().snapshots().snapshotNow().join();
+                    node.persistence().snapshots().requestSnapshot().join();
                 }
             }
             if (random.nextInt(3) == 0) {

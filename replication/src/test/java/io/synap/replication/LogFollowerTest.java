@@ -54,11 +54,11 @@ final class LogFollowerTest {
         List<Seen> appended = new ArrayList<>();
         List<Seen> read = new ArrayList<>();
         try (TestNode node = new TestNode(folder, new DiskFileStore(), TestNode.options(policy), 1)) {
-            WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO);
+            WalTailer tailer = node.log().openTailer(ShardSequenceVector.ZERO);
             for (int i = 0; i < 3_000; i++) {
                 long position = append(node, random, i, appended);
                 if (random.nextInt(800) == 0) {
-                    node.persistence().snapshots().snapshotNow().join();
+                    node.persistence().snapshots().requestSnapshot().join();
                 }
                 if (random.nextInt(50) == 0) {
                     assertThat(node.awaitSynced(position)).isTrue();
@@ -67,11 +67,11 @@ final class LogFollowerTest {
                     tailer = drain(node, tailer, random.nextInt(200), appended, read);
                 }
                 if (random.nextInt(200) == 0) {
-                    ShardSequenceVector place = tailer.position();
+                    ShardSequenceVector place = tailer.consumedSequences();
                     tailer.close();
                     tailer = reopen(node, place);
-                    if (!tailer.position().equals(place)) {
-                        forget(appended, tailer.position(), read);
+                    if (!tailer.consumedSequences().equals(place)) {
+                        forget(appended, tailer.consumedSequences(), read);
                     }
                 }
             }
@@ -104,29 +104,29 @@ final class LogFollowerTest {
     private static WalTailer drain(TestNode node, WalTailer tailer, int most, List<Seen> appended, List<Seen> read)
             throws IOException {
         try {
-            for (int i = 0; i < most && tailer.next(node.log().readableEnd()); i++) {
+            for (int i = 0; i < most && tailer.next(node.log().pollReadableEnd()); i++) {
                 read.add(seen(tailer));
             }
             return tailer;
         } catch (WalTrimmedException e) {
-            ShardSequenceVector position = e.oldest().max(tailer.position());
+            ShardSequenceVector position = e.oldest().max(tailer.consumedSequences());
             tailer.close();
             forget(appended, position, read);
-            return node.log().follow(position);
+            return node.log().openTailer(position);
         }
     }
 
     private static Seen seen(WalTailer tailer) {
-        KvOperation.Set set = (KvOperation.Set) OperationCodec.decode(tailer.operation());
+        KvOperation.Set set = (KvOperation.Set) OperationCodec.decode(tailer.operationAddress());
         return new Seen(tailer.shard(), tailer.sequence(), set.key().toString());
     }
 
     private static WalTailer reopen(TestNode node, ShardSequenceVector position) throws IOException {
         try {
-            return node.log().follow(position);
+            return node.log().openTailer(position);
         } catch (WalTrimmedException e) {
             assertThat(e.oldest().isWithin(position)).isFalse();
-            return node.log().follow(e.oldest().max(position));
+            return node.log().openTailer(e.oldest().max(position));
         }
     }
 
@@ -163,12 +163,12 @@ final class LogFollowerTest {
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
             for (int i = 0; i < places.size(); i++) {
-                try (WalTailer tailer = node.log().follow(places.get(i))) {
+                try (WalTailer tailer = node.log().openTailer(places.get(i))) {
                     List<Seen> read = new ArrayList<>();
                     drain(node, tailer, Integer.MAX_VALUE, appended, read);
                     assertThat(inOrderOf(read)).isEqualTo(inOrderOf(appended.subList(counts.get(i), appended.size())));
                     assertThat(tailer.isPastStart()).isTrue();
-                    assertThat(tailer.position()).isEqualTo(applied(node));
+                    assertThat(tailer.consumedSequences()).isEqualTo(applied(node));
                 }
             }
         }
@@ -189,17 +189,18 @@ final class LogFollowerTest {
                 node.set(1, "key" + i, new byte[200]);
             }
             // Opened but not read: the first segment is deleted meanwhile.
-            try (WalTailer unread = node.log().follow(ShardSequenceVector.ZERO)) {
-                node.persistence().snapshots().snapshotNow().join();
-                node.persistence().snapshots().snapshotNow().join();
-                assertThatThrownBy(() -> node.log().follow(ShardSequenceVector.ZERO))
+            try (WalTailer unread = node.log().openTailer(ShardSequenceVector.ZERO)) {
+                node.persistence().snapshots().requestSnapshot().join();
+                node.persistence().snapshots().requestSnapshot().join();
+                assertThatThrownBy(() -> node.log().openTailer(ShardSequenceVector.ZERO))
                         .isInstanceOfSatisfying(
                                 WalTrimmedException.class,
                                 gone -> assertThat(gone.oldest())
-                                        .isEqualTo(node.log().oldest()));
-                assertThatThrownBy(() -> unread.next(node.log().readableEnd())).isInstanceOf(WalTrimmedException.class);
+                                        .isEqualTo(node.log().oldestSequences()));
+                assertThatThrownBy(() -> unread.next(node.log().pollReadableEnd()))
+                        .isInstanceOf(WalTrimmedException.class);
             }
-            assertThat(node.log().oldest().get(1)).isPositive();
+            assertThat(node.log().oldestSequences().get(1)).isPositive();
         }
     }
 
@@ -208,22 +209,22 @@ final class LogFollowerTest {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             node.set(1, "first", new byte[200]);
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
-            try (WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO)) {
-                assertThat(tailer.next(node.log().readableEnd())).isTrue();
+            try (WalTailer tailer = node.log().openTailer(ShardSequenceVector.ZERO)) {
+                assertThat(tailer.next(node.log().pollReadableEnd())).isTrue();
                 for (int i = 0; i < 300; i++) {
                     node.set(1, "key" + i, new byte[200]);
                 }
-                node.persistence().snapshots().snapshotNow().join();
-                node.persistence().snapshots().snapshotNow().join();
+                node.persistence().snapshots().requestSnapshot().join();
+                node.persistence().snapshots().requestSnapshot().join();
                 List<Seen> read = new ArrayList<>();
                 assertThatThrownBy(() -> {
-                            while (tailer.next(node.log().readableEnd())) {
+                            while (tailer.next(node.log().pollReadableEnd())) {
                                 read.add(seen(tailer));
                             }
                         })
                         .isInstanceOf(WalTrimmedException.class);
                 assertThat(read).hasSizeGreaterThan(5).startsWith(new Seen(1, 2, "key0"));
-                assertThat(tailer.position().get(1)).isEqualTo(read.size() + 1L);
+                assertThat(tailer.consumedSequences().get(1)).isEqualTo(read.size() + 1L);
             }
         }
     }
@@ -231,13 +232,13 @@ final class LogFollowerTest {
     @Test
     void walTailerIsNotifiedWhenNewOperationsBecomeReadable() throws Exception {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.EVERYSEC), 1);
-                WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO)) {
+                WalTailer tailer = node.log().openTailer(ShardSequenceVector.ZERO)) {
             Semaphore told = new Semaphore(0);
             Runnable action = told::release;
             node.log().onReadable(action);
             node.set(3, "key", new byte[10]);
             // The follower may also be notified of earlier operations.
-            while (!tailer.next(node.log().readableEnd())) {
+            while (!tailer.next(node.log().pollReadableEnd())) {
                 assertThat(told.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
             }
             node.log().removeOnReadable(action);
@@ -256,9 +257,9 @@ final class LogFollowerTest {
             byte[] content = Files.readAllBytes(first);
             content[content.length / 2] ^= 1;
             Files.write(first, content);
-            try (WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO)) {
+            try (WalTailer tailer = node.log().openTailer(ShardSequenceVector.ZERO)) {
                 assertThatThrownBy(() -> {
-                            while (tailer.next(node.log().readableEnd())) {
+                            while (tailer.next(node.log().pollReadableEnd())) {
                                 assertThat(tailer.shard()).isEqualTo(1);
                             }
                         })

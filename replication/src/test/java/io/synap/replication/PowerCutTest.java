@@ -225,7 +225,7 @@ final class PowerCutTest {
                 if (random.nextInt(40) == 0) {
                     node.persistence()
                             .snapshots()
-                            .snapshotNow()
+                            .requestSnapshot()
                             .exceptionally(e -> null)
                             .join();
                 }
@@ -289,7 +289,7 @@ final class PowerCutTest {
             TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, seed);
             node.awaitSynced(node.set(3, "a", new byte[369]));
             AwaitConditions.awaitTrue(
-                    () -> node.log().storedEnd().isAfter(node.log().storedSynced()));
+                    () -> node.log().writtenFilePosition().isAfter(node.log().syncedFilePosition()));
             files.cutPowerAfter(seed % 4);
             node.abandon();
             files.restorePower(new Random(random.nextLong()));

@@ -32,7 +32,7 @@ final class UnsyncedSegmentTest {
             snapshot(node);
             node.set(4, "b", new byte[7_000]);
             node.log().step();
-            assertThat(node.log().storedEnd().segment()).isEqualTo(2);
+            assertThat(node.log().writtenFilePosition().segment()).isEqualTo(2);
 
             assertSurvivesPowerCut(node, files);
         }
@@ -59,7 +59,7 @@ final class UnsyncedSegmentTest {
         TestNode node = stepped(files);
         node.set(3, "a", new byte[1_000]);
         snapshot(node);
-        long withinTheValue = node.log().storedSynced().offset() - 500;
+        long withinTheValue = node.log().syncedFilePosition().offset() - 500;
         node.log().requestSegmentRoll();
         node.log().step();
         snapshot(node);
@@ -79,7 +79,7 @@ final class UnsyncedSegmentTest {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.awaitSynced(node.set(3, "a", new byte[1]));
             node.log().requestSegmentRoll();
-            awaitTrue(() -> node.log().storedEnd().segment() == 2);
+            awaitTrue(() -> node.log().writtenFilePosition().segment() == 2);
             BackupCreator.create(node.persistence(), files, backup);
         }
         try (TestNode copy = new TestNode(backup, files, TestNode.options(FsyncPolicy.OS), 2)) {
@@ -94,7 +94,7 @@ final class UnsyncedSegmentTest {
     }
 
     private static void snapshot(TestNode node) {
-        var taken = node.persistence().snapshots().snapshotNow();
+        var taken = node.persistence().snapshots().requestSnapshot();
         node.persistence().snapshots().step();
         assertThat(taken).isCompleted();
     }

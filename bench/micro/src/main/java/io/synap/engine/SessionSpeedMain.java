@@ -112,7 +112,7 @@ public final class SessionSpeedMain {
         RawMemory.putLong(key + KEY_BYTES, value);
         // Simulates a client that has received the replies to all but its last IN_FLIGHT requests.
         long answeredBelow = Math.max(1, sequence - (long) IN_FLIGHT * sessions);
-        IdempotencyHeader.copy(
+        IdempotencyHeader.copyWithHeader(
                 plainOperation, idempotentOperation, session.high(), session.low(), sequence, answeredBelow, 0);
         apply(idempotentOperation);
     }

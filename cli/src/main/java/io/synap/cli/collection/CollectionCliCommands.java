@@ -143,8 +143,8 @@ public final class CollectionCliCommands {
                 CliParameter.choice(
                         synopsis,
                         name,
-                        "One of " + String.join(", ", field.words()) + ". " + defaultHelp,
-                        field.words().toArray(String[]::new));
+                        "One of " + String.join(", ", field.allowedKeywords()) + ". " + defaultHelp,
+                        field.allowedKeywords().toArray(String[]::new));
             case PAIRS -> CliParameter.pairs(synopsis, name, "FIELD=VALUE, one or more.");
             case NUMBERS -> CliParameter.json(synopsis, name, "A JSON list of numbers.");
             case SCORED -> CliParameter.json(synopsis, name, "A JSON list of {member, score}.");

@@ -12,6 +12,6 @@ record ImportedKey(long database, byte[] name, long deadline) {
 
     @Override
     public String toString() {
-        return BinaryNameEscaper.of(name) + (database == 0 ? "" : " in database " + database);
+        return BinaryNameEscaper.escape(name) + (database == 0 ? "" : " in database " + database);
     }
 }

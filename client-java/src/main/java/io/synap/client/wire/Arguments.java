@@ -129,7 +129,7 @@ public final class Arguments {
             if (!in.readString().equals(name)) {
                 rest.out.raw(out.array(), start, end - start);
             }
-            in.advance(end - in.position());
+            in.skipBytes(end - in.position());
         }
         return rest;
     }
@@ -171,7 +171,7 @@ public final class Arguments {
             int length = in.readLength();
             target.head(ProtobufTags.ELEMENT, length);
             target.raw(out.array(), in.position(), length);
-            in.advance(length);
+            in.skipBytes(length);
         }
         return target.toArray();
     }

@@ -141,7 +141,7 @@ public final class Frames {
      */
     public static void read(byte[] bytes, int from, int to, Receiver receiver) {
         ProtobufReader in = new ProtobufReader(bytes, from, to, POLICY);
-        while (in.find(ProtobufTags.FRAME_MESSAGE)) {
+        while (in.skipToField(ProtobufTags.FRAME_MESSAGE)) {
             readServerMessage(in.readMessage(), receiver);
         }
     }
@@ -154,7 +154,7 @@ public final class Frames {
     public static WireValue payload(byte[] bytes, int length) {
         ProtobufReader in = new ProtobufReader(bytes, 0, length, POLICY);
         WireValue payload = WireValue.NULL;
-        while (in.find(ProtobufTags.ANSWER_PAYLOAD)) {
+        while (in.skipToField(ProtobufTags.ANSWER_PAYLOAD)) {
             payload = WireValue.read(in);
         }
         return payload;
@@ -166,7 +166,7 @@ public final class Frames {
             switch (tag) {
                 case ProtobufTags.MESSAGE_ANSWER -> answer(in.readMessage(), receiver);
                 case ProtobufTags.MESSAGE_EVENT -> receiver.event(WireEvent.read(in.readMessage()));
-                default -> in.skip(tag);
+                default -> in.skipField(tag);
             }
         }
     }
@@ -185,7 +185,7 @@ public final class Frames {
                 case ProtobufTags.ANSWER_PAYLOAD -> payload = WireValue.read(in);
                 case ProtobufTags.ANSWER_CODE -> code = in.readString();
                 case ProtobufTags.ANSWER_ERROR -> error = in.readString();
-                default -> in.skip(tag);
+                default -> in.skipField(tag);
             }
         }
         if (success) {

@@ -43,7 +43,7 @@ public record WireEvent(String subscription, String type, Optional<String> curso
                 case ProtobufTags.EVENT_SUBSCRIPTION -> subscription = in.readString();
                 case ProtobufTags.EVENT_TYPE -> type = in.readString();
                 case ProtobufTags.EVENT_CURSOR -> cursor = Optional.of(in.readString());
-                default -> in.skip(tag);
+                default -> in.skipField(tag);
             }
         }
         return new WireEvent(subscription, type, cursor, WireValue.members(all, ProtobufTags.EVENT_MEMBER));

@@ -30,7 +30,7 @@ public final class WireValue {
     /** Takes the next field of a reader, without decoding it. */
     static WireValue read(ProtobufReader in) {
         int length = in.readLength();
-        in.advance(length);
+        in.skipBytes(length);
         return new WireValue(in.array(), in.position() - length, in.position());
     }
 
@@ -54,7 +54,7 @@ public final class WireValue {
     /** A member of an object; {@link #NULL} if there is no such member. */
     public WireValue get(String name) {
         ProtobufReader in = inside(ProtobufTags.OBJECT, "object");
-        while (in.find(ProtobufTags.ELEMENT)) {
+        while (in.skipToField(ProtobufTags.ELEMENT)) {
             ProtobufReader member = in.readMessage();
             boolean isMatch = name.isEmpty();
             WireValue value = NULL;
@@ -65,7 +65,7 @@ public final class WireValue {
                 } else if (part == ProtobufTags.VALUE) {
                     value = read(member);
                 } else {
-                    member.skip(part);
+                    member.skipField(part);
                 }
             }
             if (isMatch) {
@@ -79,7 +79,7 @@ public final class WireValue {
     public List<WireValue> elements() {
         List<WireValue> elements = new ArrayList<>();
         ProtobufReader in = inside(ProtobufTags.LIST, "list");
-        while (in.find(ProtobufTags.ELEMENT)) {
+        while (in.skipToField(ProtobufTags.ELEMENT)) {
             elements.add(read(in));
         }
         return elements;
@@ -112,7 +112,7 @@ public final class WireValue {
                     value = new Value.Structure(members(in.readMessage(), ProtobufTags.ELEMENT));
                 case ProtobufTags.LIST -> value = list(in.readMessage());
                 case ProtobufTags.JSON -> value = new Value.Json(new String(in.readBytes(), StandardCharsets.UTF_8));
-                default -> in.skip(tag);
+                default -> in.skipField(tag);
             }
         }
         return value;
@@ -120,7 +120,7 @@ public final class WireValue {
 
     private static Value list(ProtobufReader in) {
         List<Value> elements = new ArrayList<>();
-        while (in.find(ProtobufTags.ELEMENT)) {
+        while (in.skipToField(ProtobufTags.ELEMENT)) {
             elements.add(tree(in.readMessage()));
         }
         return new Value.Sequence(List.copyOf(elements));
@@ -129,16 +129,16 @@ public final class WireValue {
     static Map<String, Value> members(ProtobufReader in, int elementTag) {
         SmallArrayMap smallMap = new SmallArrayMap();
         Map<String, Value> largeMap = Map.of();
-        while (in.find(elementTag)) {
+        while (in.skipToField(elementTag)) {
             ProtobufReader member = in.readMessage();
             String name = "";
             Value value = Value.nothing();
             while (member.hasMore()) {
                 int part = member.readTag();
                 switch (part) {
-                    case ProtobufTags.NAME -> name = member.readName();
+                    case ProtobufTags.NAME -> name = member.readCachedString();
                     case ProtobufTags.VALUE -> value = tree(member.readMessage());
-                    default -> member.skip(part);
+                    default -> member.skipField(part);
                 }
             }
             if (!largeMap.isEmpty()) {

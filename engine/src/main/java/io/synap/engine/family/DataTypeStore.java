@@ -66,13 +66,13 @@ public interface DataTypeStore {
     /**
      * Advances all user-visible counters to a new epoch; see {@link io.synap.protocol.operation.EpochSequenceNumbers}.
      */
-    default void skip() {}
+    default void skipPossiblyLostIds() {}
 
     /** The earliest timer deadline, in epoch milliseconds; Long.MAX_VALUE if there is none. */
     long nextDeadline();
 
     /** Processes at most this many due timers, earliest first; returns how many. */
-    long advance(long countMax, long sequence, long now);
+    long fireDueTimers(long countMax, long sequence, long now);
 
     /**
      * Adds an item of an image to an empty state. Items may arrive in any order.

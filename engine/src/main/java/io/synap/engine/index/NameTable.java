@@ -40,7 +40,7 @@ public final class NameTable<T extends NameTableEntry> {
             if (candidate == null) {
                 return null;
             }
-            if (hashes[slot] == hash && RawMemory.same(name, length, candidate.name())) {
+            if (hashes[slot] == hash && RawMemory.contentEquals(name, length, candidate.name())) {
                 return (T) candidate;
             }
         }

@@ -77,7 +77,7 @@ public final class PagedIndex {
     }
 
     /** The number of pages. */
-    public int pages() {
+    public int pageCount() {
         return endIndex - startIndex;
     }
 
@@ -99,13 +99,13 @@ public final class PagedIndex {
 
     /** The block with this number; 0 if there is none. */
     public long get(long number) {
-        int pageIndex = findPage(number >>> pageShift);
+        int pageIndex = findPageIndex(number >>> pageShift);
         return pageIndex < 0 ? 0 : RawMemory.getLong(pages[pageIndex].slotsAddress + slotOffset(number));
     }
 
     /** Must be called before each change of the block with this number, which must exist. */
     public void beforeChange(long number) {
-        units.beforeChange(pages[findPage(number >>> pageShift)]);
+        units.beforeChange(pages[findPageIndex(number >>> pageShift)]);
     }
 
     /** Adds a block; the number must not be used yet. */
@@ -119,12 +119,12 @@ public final class PagedIndex {
 
     /** Updates the address of a block that was relocated without changing its content. */
     public void updateAddress(long number, long block) {
-        RawMemory.putLong(pages[findPage(number >>> pageShift)].slotsAddress + slotOffset(number), block);
+        RawMemory.putLong(pages[findPageIndex(number >>> pageShift)].slotsAddress + slotOffset(number), block);
     }
 
     /** Removes the block with this number, which must exist. */
     public void remove(long number) {
-        int pageIndex = findPage(number >>> pageShift);
+        int pageIndex = findPageIndex(number >>> pageShift);
         Page page = pages[pageIndex];
         units.beforeChange(page);
         RawMemory.putLong(page.slotsAddress + slotOffset(number), 0);
@@ -141,11 +141,11 @@ public final class PagedIndex {
      * the target has no page for these numbers. Open images keep the page. Returns whether it was moved.
      */
     public boolean movePageIfAll(long number, LongPredicate predicate, PagedIndex target) {
-        int insertIndex = target.findPage(number >>> pageShift);
+        int insertIndex = target.findPageIndex(number >>> pageShift);
         if (insertIndex >= 0) {
             return false;
         }
-        int pageIndex = findPage(number >>> pageShift);
+        int pageIndex = findPageIndex(number >>> pageShift);
         Page page = pages[pageIndex];
         for (int slot = 0; slot <= slotMask; slot++) {
             if (page.block(slot) != 0 && !predicate.test(page.block(slot))) {
@@ -163,7 +163,7 @@ public final class PagedIndex {
     /** The lowest used number that is not below this one; -1 if there is none. */
     public long ceiling(long number) {
         long from = Math.max(0, number);
-        int pageIndex = findPage(from >>> pageShift);
+        int pageIndex = findPageIndex(from >>> pageShift);
         int slot = (int) from & slotMask;
         if (pageIndex < 0) {
             pageIndex = ~pageIndex;
@@ -184,7 +184,7 @@ public final class PagedIndex {
 
     /** The highest used number that is not above this one; -1 if there is none. */
     public long floor(long number) {
-        int pageIndex = findPage(number >>> pageShift);
+        int pageIndex = findPageIndex(number >>> pageShift);
         int slot = (int) number & slotMask;
         if (pageIndex < 0) {
             pageIndex = ~pageIndex - 1;
@@ -208,7 +208,7 @@ public final class PagedIndex {
     }
 
     /** The position of a page, or the complement of where it would be inserted. */
-    private int findPage(long pageNumber) {
+    private int findPageIndex(long pageNumber) {
         if (startIndex == endIndex) {
             return ~startIndex;
         }
@@ -238,7 +238,7 @@ public final class PagedIndex {
     }
 
     private Page getOrCreatePage(long pageNumber) {
-        int pageIndex = findPage(pageNumber);
+        int pageIndex = findPageIndex(pageNumber);
         if (pageIndex >= 0) {
             return pages[pageIndex];
         }
@@ -304,7 +304,7 @@ public final class PagedIndex {
         }
 
         /** The number of slots in the page. */
-        public int slots() {
+        public int slotCount() {
             return owner.slotMask + 1;
         }
 
@@ -321,7 +321,7 @@ public final class PagedIndex {
         @Override
         protected long imageBytes() {
             long bytes = owner.blockOwner.pageBytes();
-            for (int slot = 0; slot < slots(); slot++) {
+            for (int slot = 0; slot < slotCount(); slot++) {
                 long block = block(slot);
                 bytes += block == 0 ? 0 : owner.blockOwner.imageBytes(block);
             }

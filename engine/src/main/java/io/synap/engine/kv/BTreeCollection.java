@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A large hash, list, set or sorted set, stored off-heap in up to two B-trees. Its entry's value has three i64s: the
  * logical bytes of the trees (their size as charged to the memory budget), and the addresses of the two roots. For a
- * hash with field TTLs ({@link KeyValueEntry#TIMED}), the earliest and latest field deadlines follow.
+ * hash with field TTLs ({@link KeyValueEntry#HAS_FIELD_TTLS}), the earliest and latest field deadlines follow.
  *
  * <p>The member tree orders items by the hash of their member or, for a list, by rank. The order tree orders by score.
  * It has all members of a sorted set, or the fields of a hash that have a deadline, with the deadline as their score.
@@ -29,13 +29,13 @@ final class BTreeCollection extends EncodedCollection {
     /** The tie-break mode that sorts the probe after all items with its score. */
     private static final int AFTER_EQUAL_SCORES = 1;
 
-    static final int VALUE_BYTES_MAX = 3 * Long.BYTES + KeyValueEntry.TIMED_BYTES;
+    static final int VALUE_BYTES_MAX = 3 * Long.BYTES + KeyValueEntry.TTL_TRAILER_BYTES;
 
     /** The approximate number of a collection's bytes that a sampled digest covers. */
     private static final int SAMPLE_BYTES = 256 << 10;
 
-    final BTreeCursor members = new BTreeCursor(false);
-    final BTreeCursor order = new BTreeCursor(true);
+    final BTreeCursor memberTree = new BTreeCursor(false);
+    final BTreeCursor orderTree = new BTreeCursor(true);
 
     private final @Nullable BTreeEditor editor;
     /**
@@ -75,39 +75,41 @@ final class BTreeCollection extends EncodedCollection {
 
     BTreeCollection open(ValueType newType, long membersRoot, long orderRoot) {
         type = newType;
-        members.root = membersRoot;
-        order.root = orderRoot;
+        memberTree.root = membersRoot;
+        orderTree.root = orderRoot;
         return this;
     }
 
     /** Adds a reference to both roots. */
     BTreeCollection retain() {
-        BTreePageAllocator.retain(members.root);
-        BTreePageAllocator.retain(order.root);
+        BTreePageAllocator.retain(memberTree.root);
+        BTreePageAllocator.retain(orderTree.root);
         return this;
     }
 
     /** Writes the entry's value at the target address, and returns the patch that stores it. */
-    ValuePatch toValuePatch(ValuePatch content, long target, boolean changedInPlace) {
-        int length = putRoots(target);
-        boolean hasFieldDeadlines = type == ValueType.HASH && order.root != 0;
+    ValuePatch writeValuePatch(ValuePatch content, long target, boolean changedInPlace) {
+        int length = putSizeAndRoots(target);
+        boolean hasFieldDeadlines = type == ValueType.HASH && orderTree.root != 0;
         if (hasFieldDeadlines) {
             // The hash expires as a whole only if every field has a deadline.
-            long lastDeadline = order.count() == count() ? deadlineAt(count() - 1) : Long.MAX_VALUE;
+            long lastDeadline = orderTree.count() == count() ? deadlineAt(count() - 1) : Long.MAX_VALUE;
             length += KeyValueEntry.putDeadlineTrailer(target + length, deadlineAt(0), lastDeadline);
         }
         return content.collection(
-                KeyValueEntry.encodingFlags(type) | KeyValueEntry.TREES | (hasFieldDeadlines ? KeyValueEntry.TIMED : 0),
+                KeyValueEntry.encodingFlags(type)
+                        | KeyValueEntry.TREES
+                        | (hasFieldDeadlines ? KeyValueEntry.HAS_FIELD_TTLS : 0),
                 target,
                 length,
                 changedInPlace);
     }
 
     /** Writes the start of the entry's value, and returns its length. */
-    int putRoots(long target) {
-        RawMemory.putLong(target, logicalBytes(rankedTree().root) + logicalBytes(order.root));
-        RawMemory.putLong(target + Long.BYTES, members.root);
-        RawMemory.putLong(target + 2 * Long.BYTES, order.root);
+    int putSizeAndRoots(long target) {
+        RawMemory.putLong(target, logicalBytes(rankedTree().root) + logicalBytes(orderTree.root));
+        RawMemory.putLong(target + Long.BYTES, memberTree.root);
+        RawMemory.putLong(target + 2 * Long.BYTES, orderTree.root);
         return 3 * Long.BYTES;
     }
 
@@ -117,8 +119,8 @@ final class BTreeCollection extends EncodedCollection {
     }
 
     private long deadlineAt(long rank) {
-        order.seek(rank);
-        order.read(item);
+        orderTree.seek(rank);
+        orderTree.read(item);
         return (long) item.value.score();
     }
 
@@ -134,7 +136,7 @@ final class BTreeCollection extends EncodedCollection {
         long sliceSize = Math.ceilDiv(count, sliceCount);
         long from = sliceSize * range.sliceIndex(sliceCount);
         long digest =
-                KeyHash.mix(KeyHash.mix(state, count), logicalBytes(rankedTree().root) + logicalBytes(order.root));
+                KeyHash.mix(KeyHash.mix(state, count), logicalBytes(rankedTree().root) + logicalBytes(orderTree.root));
         for (long rank = from; rank < Math.min(count, from + sliceSize); rank++) {
             if (rank == from) {
                 seek(rank);
@@ -149,7 +151,7 @@ final class BTreeCollection extends EncodedCollection {
 
     /** The tree that defines the ranks and the item count. */
     private BTreeCursor rankedTree() {
-        return type == ValueType.SORTED_SET ? order : members;
+        return type == ValueType.SORTED_SET ? orderTree : memberTree;
     }
 
     @Override
@@ -173,15 +175,15 @@ final class BTreeCollection extends EncodedCollection {
     @Override
     boolean find(CollectionElement probe) {
         searchedKey = BTreeCursor.keyOf(probe.member);
-        isInMemberTree = members.search(searchedKey, probe, COMPARE_MEMBERS);
+        isInMemberTree = memberTree.search(searchedKey, probe, COMPARE_MEMBERS);
         if (isInMemberTree) {
-            members.read(item);
+            memberTree.read(item);
         }
         return isInMemberTree && !isLeftover();
     }
 
     boolean hasLeftovers() {
-        return type == ValueType.SORTED_SET && members.count() > order.count();
+        return type == ValueType.SORTED_SET && memberTree.count() > orderTree.count();
     }
 
     /** Whether the item that was read from the member tree has already been removed from the sorted set. */
@@ -190,13 +192,13 @@ final class BTreeCollection extends EncodedCollection {
     }
 
     private boolean searchOrderTree(CollectionElement probe) {
-        return order.search(BTreeCursor.keyOf(probe.value.score()), probe, COMPARE_MEMBERS);
+        return orderTree.search(BTreeCursor.keyOf(probe.value.score()), probe, COMPARE_MEMBERS);
     }
 
     @Override
     long rankOfFound() {
         var _ = searchOrderTree(item);
-        return order.rank();
+        return orderTree.rank();
     }
 
     /**
@@ -206,13 +208,13 @@ final class BTreeCollection extends EncodedCollection {
      */
     @Override
     long countBefore(CollectionElement probe, int tieBreak) {
-        var _ = order.search(BTreeCursor.keyOf(probe.value.score()), probe, tieBreak);
-        return order.rank();
+        var _ = orderTree.search(BTreeCursor.keyOf(probe.value.score()), probe, tieBreak);
+        return orderTree.rank();
     }
 
     @Override
     long countExpired(long now) {
-        if (type != ValueType.HASH || order.root == 0) {
+        if (type != ValueType.HASH || orderTree.root == 0) {
             return 0;
         }
         orderElement.value.setScore((double) now);
@@ -224,7 +226,12 @@ final class BTreeCollection extends EncodedCollection {
         if (memberExists) {
             removeFromOrderTree();
         }
-        editor().put(members, hasPairs() ? BTreePage.PAIRS : BTreePage.SINGLES, searchedKey, element, isInMemberTree);
+        editor().put(
+                        memberTree,
+                        hasPairs() ? BTreePage.PAIRS : BTreePage.SINGLES,
+                        searchedKey,
+                        element,
+                        isInMemberTree);
         if (type == ValueType.SORTED_SET) {
             addToOrderTree(element);
         } else if (element.deadline != 0) {
@@ -236,7 +243,12 @@ final class BTreeCollection extends EncodedCollection {
 
     private void addToOrderTree(CollectionElement element) {
         var _ = searchOrderTree(element);
-        editor().put(order, BTreePage.PAIRS, BTreeCursor.keyOf(element.value.score()), element, /* replaces= */ false);
+        editor().put(
+                        orderTree,
+                        BTreePage.PAIRS,
+                        BTreeCursor.keyOf(element.value.score()),
+                        element,
+                        /* replaces= */ false);
     }
 
     private void removeFromOrderTree() {
@@ -245,20 +257,20 @@ final class BTreeCollection extends EncodedCollection {
             if (!searchOrderTree(orderElement)) {
                 throw new IllegalStateException("the two trees of a collection differ");
             }
-            editor().remove(order);
+            editor().remove(orderTree);
         }
     }
 
     @Override
     void removeFound() {
         removeFromOrderTree();
-        editor().remove(members);
+        editor().remove(memberTree);
     }
 
     /** Removes a member from the member tree, if it is a leftover. */
     void removeLeftover(CollectionElement probe) {
         if (!find(probe) && isInMemberTree) {
-            editor().remove(members);
+            editor().remove(memberTree);
         }
     }
 
@@ -271,8 +283,8 @@ final class BTreeCollection extends EncodedCollection {
 
     @Override
     void putAt(long rank, CollectionElement element, boolean replaces) {
-        members.seek(rank);
-        editor().put(members, BTreePage.LIST, 0, element, replaces);
+        memberTree.seek(rank);
+        editor().put(memberTree, BTreePage.LIST, 0, element, replaces);
     }
 
     /**
@@ -284,32 +296,32 @@ final class BTreeCollection extends EncodedCollection {
         // Members are removed from the member tree one by one. A list skips this, because its only tree is cut below.
         for (long removed = 0; type != ValueType.LIST && removed < count; removed++) {
             if (removed == 0) {
-                order.seek(from);
+                orderTree.seek(from);
             } else {
-                order.step(1);
+                orderTree.step(1);
             }
-            order.read(item);
-            if (!members.search(BTreeCursor.keyOf(item.member), item, COMPARE_MEMBERS)) {
+            orderTree.read(item);
+            if (!memberTree.search(BTreeCursor.keyOf(item.member), item, COMPARE_MEMBERS)) {
                 throw new IllegalStateException("the two trees of a collection differ");
             }
-            editor().remove(members);
+            editor().remove(memberTree);
         }
-        editor().removeRange(type == ValueType.LIST ? members : order, from, count);
+        editor().removeRange(type == ValueType.LIST ? memberTree : orderTree, from, count);
     }
 
     /** Removes a range from a sorted set's order tree only. Its members become leftovers in the member tree. */
-    void cutRange(long from, long count) {
-        editor().removeRange(order, from, count);
+    void removeRangeFromOrderTree(long from, long count) {
+        editor().removeRange(orderTree, from, count);
     }
 
     /** Rebuilds a sorted set's member tree from the order tree. Returns the old root, which the caller must release. */
-    long rebuildMembers() {
-        long oldRoot = members.root;
-        members.root = 0;
+    long rebuildMemberTree() {
+        long oldRoot = memberTree.root;
+        memberTree.root = 0;
         for (long rank = 0; rank < count(); rank++) {
             seek(rank);
             long hash = BTreeCursor.keyOf(item.member);
-            editor().put(members, BTreePage.PAIRS, hash, item, members.search(hash, item, COMPARE_MEMBERS));
+            editor().put(memberTree, BTreePage.PAIRS, hash, item, memberTree.search(hash, item, COMPARE_MEMBERS));
         }
         return oldRoot;
     }

@@ -57,7 +57,7 @@ final class BTreeCursor {
     }
 
     long count() {
-        return BTreePage.count(root);
+        return BTreePage.itemCount(root);
     }
 
     int height() {
@@ -73,18 +73,18 @@ final class BTreeCursor {
         long remaining = rank;
         for (int level = height(); level > 0; level--) {
             int index = 0;
-            long total = BTreePage.count(page);
+            long total = BTreePage.itemCount(page);
             // Scan the children from the end of the page that is nearer to the rank.
             if (remaining <= total / 2) {
-                for (long count; remaining >= (count = BTreePage.childCount(page, index)); index++) {
+                for (long count; remaining >= (count = BTreePage.childItemCount(page, index)); index++) {
                     remaining -= count;
                 }
             } else {
-                index = BTreePage.slots(page);
+                index = BTreePage.slotCount(page);
                 // Counting from the end makes remaining negative. Steps back by at least one child, until remaining is
                 // an offset into that child.
-                for (remaining -= total; remaining < 0 || index == BTreePage.slots(page); ) {
-                    remaining += BTreePage.childCount(page, --index);
+                for (remaining -= total; remaining < 0 || index == BTreePage.slotCount(page); ) {
+                    remaining += BTreePage.childItemCount(page, --index);
                 }
             }
             page = descend(level, page, index);
@@ -135,7 +135,7 @@ final class BTreeCursor {
      */
     private int searchTies(long page, int from, long key, CollectionElement probe, int tieBreak) {
         int low = from;
-        int high = BTreePage.slots(page);
+        int high = BTreePage.slotCount(page);
         // Usually only the first slot has the key.
         for (int middle = low; low < high; middle = (low + high) >>> 1) {
             int comparison = BTreePage.key(page, middle) != key ? -1 : compare(key, probe, tieBreak, page, middle);
@@ -174,7 +174,7 @@ final class BTreeCursor {
         long rank = slots[0];
         for (int level = height(); level > 0; level--) {
             for (int index = slots[level] - 1; index >= 0; index--) {
-                rank += BTreePage.childCount(pages[level], index);
+                rank += BTreePage.childItemCount(pages[level], index);
             }
         }
         return rank;
@@ -184,24 +184,24 @@ final class BTreeCursor {
     void step(int direction) {
         int level = 0;
         // Climb to the first page that has a slot in this direction. The unsigned comparison also catches index -1.
-        while (Integer.compareUnsigned(slots[level] + direction, BTreePage.slots(pages[level])) >= 0) {
+        while (Integer.compareUnsigned(slots[level] + direction, BTreePage.slotCount(pages[level])) >= 0) {
             level++;
         }
         slots[level] += direction;
         for (; level > 0; level--) {
             long child = BTreePage.child(pages[level], slots[level]);
             pages[level - 1] = child;
-            slots[level - 1] = direction > 0 ? 0 : BTreePage.slots(child) - 1;
+            slots[level - 1] = direction > 0 ? 0 : BTreePage.slotCount(child) - 1;
         }
     }
 
     /** Whether the position is before all items of the tree, or after all. */
     boolean isAtEitherEnd() {
         boolean first = slots[0] == 0;
-        boolean last = slots[0] == BTreePage.slots(pages[0]);
+        boolean last = slots[0] == BTreePage.slotCount(pages[0]);
         for (int level = height(); level > 0; level--) {
             first &= slots[level] == 0;
-            last &= slots[level] == BTreePage.slots(pages[level]) - 1;
+            last &= slots[level] == BTreePage.slotCount(pages[level]) - 1;
         }
         return first || last;
     }

@@ -34,7 +34,7 @@ final class BTreeDefragmenter {
         long segment = keys.table.segment(position);
         for (; nextSlot < HashTableSegment.SLOTS; nextSlot++) {
             long slot = HashTableSegment.slot(segment, nextSlot);
-            if (slot != 0 && KeyValueEntry.has(HashTableSegment.entry(slot), KeyValueEntry.TREES)) {
+            if (slot != 0 && KeyValueEntry.hasAnyFlag(HashTableSegment.entry(slot), KeyValueEntry.TREES)) {
                 if (!compact(HashTableSegment.entry(slot))) {
                     rank = 0;
                     nextSlot++;
@@ -51,20 +51,20 @@ final class BTreeDefragmenter {
     /** Relocates the next leaves of an entry. Returns true if the entry has more leaves. */
     private boolean compact(long entry) {
         trees.open(entry);
-        long memberCount = trees.members.count();
-        long end = memberCount + trees.order.count();
+        long memberCount = trees.memberTree.count();
+        long end = memberCount + trees.orderTree.count();
         for (int i = 0; i < LEAVES_PER_STEP && rank < end; i++) {
-            BTreeCursor cursor = rank < memberCount ? trees.members : trees.order;
+            BTreeCursor cursor = rank < memberCount ? trees.memberTree : trees.orderTree;
             cursor.seek(rank < memberCount ? rank : rank - memberCount);
-            rank += BTreePage.slots(cursor.pages[0]) - cursor.slots[0];
+            rank += BTreePage.slotCount(cursor.pages[0]) - cursor.slots[0];
             relocatePages(cursor);
         }
-        var _ = trees.putRoots(KeyValueEntry.value(entry));
+        var _ = trees.putSizeAndRoots(KeyValueEntry.value(entry));
         return rank < end;
     }
 
     private void relocatePages(BTreeCursor cursor) {
-        for (int level = cursor.height(); level >= 0 && BTreePage.references(cursor.pages[level]) == 1; level--) {
+        for (int level = cursor.height(); level >= 0 && BTreePage.referenceCount(cursor.pages[level]) == 1; level--) {
             long page = cursor.pages[level];
             if (SlabAllocator.isInSparsePage(page)) {
                 cursor.pages[level] = keys.pages.plainCopy(page);

@@ -23,7 +23,7 @@ final class BTreeDescent {
         key = searchKey;
         page = root;
         level = BTreePage.level(root);
-        slots = BTreePage.slots(root);
+        slots = BTreePage.slotCount(root);
         lowKey = 0;
         highKey = Long.MAX_VALUE;
         density = slots / (float) Long.MAX_VALUE;
@@ -62,7 +62,7 @@ final class BTreeDescent {
         highKey = slot + 1 < slots ? BTreePage.key(page, slot + 1) : highKey;
         long child = BTreePage.child(page, slot);
         // The parent has the count of a leaf, so the estimate does not wait for the leaf's header.
-        slots = --level == 0 ? (int) BTreePage.childCount(page, slot) : BTreePage.slots(child);
+        slots = --level == 0 ? (int) BTreePage.childItemCount(page, slot) : BTreePage.slotCount(child);
         density = slots / ((float) (highKey - lowKey) + 1);
         page = child;
     }

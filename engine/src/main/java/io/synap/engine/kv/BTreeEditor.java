@@ -42,7 +42,7 @@ final class BTreeEditor {
     void put(BTreeCursor cursor, int shape, long key, CollectionElement item, boolean replaces) {
         long recordAddress = recordBuffer.address();
         int length = (int) (item.put(recordAddress, shape == BTreePage.PAIRS, allocator.largeValues) - recordAddress);
-        long largeBytes = largeBytes(item, shape);
+        long largeBytes = largeValueBytes(item, shape);
         if (cursor.root == 0) {
             cursor.root = allocator.create(0, shape);
             cursor.seek(0);
@@ -51,14 +51,14 @@ final class BTreeEditor {
         long leaf = cursor.pages[0];
         int index = cursor.slots[0];
         if (largeBytes > 0) {
-            BTreePage.markLarge(leaf);
+            BTreePage.setLargeValuesFlag(leaf);
         }
         long weight = recordWeight(length, shape) + largeBytes;
         if (!replaces) {
             cursor.addTotals(0, 1, weight);
         } else {
             int oldLength = recordLength(leaf, index);
-            if (oldLength == length && !BTreePage.hasLarge(leaf)) {
+            if (oldLength == length && !BTreePage.mayHaveLargeValues(leaf)) {
                 RawMemory.copy(recordAddress, BTreePage.record(leaf, index), length);
                 return;
             }
@@ -75,7 +75,7 @@ final class BTreeEditor {
 
     /** Whether a page has free space for a record. It compacts the page if that frees enough space. */
     private boolean tryMakeSpace(long page, int length) {
-        if (BTreePage.gap(page) >= length + BTreePage.SLOT_BYTES) {
+        if (BTreePage.contiguousFreeBytes(page) >= length + BTreePage.SLOT_BYTES) {
             return true;
         }
         if (BTreePage.usedBytes(page) + length + BTreePage.SLOT_BYTES > COMPACTED_BYTES_MAX) {
@@ -92,7 +92,7 @@ final class BTreeEditor {
     private void split(BTreeCursor cursor, int level, int index, long key, int length, boolean isAtTreeEdge) {
         long fullPage = cursor.pages[level];
         long newPage = allocator.create(level, BTreePage.shape(fullPage));
-        int slots = BTreePage.slots(fullPage);
+        int slots = BTreePage.slotCount(fullPage);
         int splitIndex = isAtTreeEdge ? index : middleSlot(fullPage);
         // For an insertion before the first item, the new page becomes the left page, and nothing has to move.
         long left = splitIndex == 0 ? newPage : fullPage;
@@ -107,15 +107,15 @@ final class BTreeEditor {
         } else {
             BTreePage.insert(right, index - splitIndex, key, recordBuffer.address(), length);
         }
-        for (int i = BTreePage.slots(newPage) - 1; i >= 0; i--) {
+        for (int i = BTreePage.slotCount(newPage) - 1; i >= 0; i--) {
             BTreePage.addTotals(newPage, slotItemCount(newPage, i), slotWeight(newPage, i));
         }
-        BTreePage.addTotals(fullPage, -BTreePage.count(newPage), -BTreePage.weight(newPage));
+        BTreePage.addTotals(fullPage, -BTreePage.itemCount(newPage), -BTreePage.weight(newPage));
         if (fullPage == cursor.root) {
             cursor.root = allocator.create(level + 1, BTreePage.shape(left));
             BTreePage.addTotals(
                     cursor.root,
-                    BTreePage.count(left) + BTreePage.count(right),
+                    BTreePage.itemCount(left) + BTreePage.itemCount(right),
                     BTreePage.weight(left) + BTreePage.weight(right));
             // This record is a placeholder. It is overwritten below with the pointer to the left page.
             BTreePage.insert(cursor.root, 0, 0, recordBuffer.address(), BTreePage.CHILD_BYTES);
@@ -144,23 +144,23 @@ final class BTreeEditor {
 
     /** Rewrites a page without the gaps that removed records have left. */
     private void compact(long page) {
-        if (BTreePage.gap(page) + BTreePage.usedBytes(page) < BTreePage.CAPACITY_BYTES) {
+        if (BTreePage.contiguousFreeBytes(page) + BTreePage.usedBytes(page) < BTreePage.CAPACITY_BYTES) {
             long copy = allocator.plainCopy(page);
             BTreePage.clear(page);
-            appendRecords(copy, 0, BTreePage.slots(copy), page);
+            appendRecords(copy, 0, BTreePage.slotCount(copy), page);
             allocator.free(copy);
         }
     }
 
     /** Copies records to the end of another page, which takes over their references to child pages and large values. */
     private static void appendRecords(long source, int from, int to, long target) {
-        if (BTreePage.hasLarge(source)) {
-            BTreePage.markLarge(target);
+        if (BTreePage.mayHaveLargeValues(source)) {
+            BTreePage.setLargeValuesFlag(target);
         }
         for (int index = from; index < to; index++) {
             BTreePage.insert(
                     target,
-                    BTreePage.slots(target),
+                    BTreePage.slotCount(target),
                     BTreePage.key(source, index),
                     BTreePage.record(source, index),
                     recordLength(source, index));
@@ -169,7 +169,7 @@ final class BTreeEditor {
 
     /** Removes the item at the position. */
     void remove(BTreeCursor cursor) {
-        balance(cursor, removeSlots(cursor, 0, 1));
+        mergeSparsePages(cursor, removeSlots(cursor, 0, 1));
     }
 
     /** Removes a range of ranks, which must exist. Subtrees within the range are dropped as a whole. */
@@ -180,19 +180,19 @@ final class BTreeEditor {
             // Climbs while the whole current page lies inside the range.
             while (level < cursor.height()
                     && cursor.slots[level] == 0
-                    && BTreePage.count(cursor.pages[level]) <= remaining) {
+                    && BTreePage.itemCount(cursor.pages[level]) <= remaining) {
                 level++;
             }
             long page = cursor.pages[level];
             int end = cursor.slots[level];
-            for (; end < BTreePage.slots(page) && slotItemCount(page, end) <= remaining; end++) {
+            for (; end < BTreePage.slotCount(page) && slotItemCount(page, end) <= remaining; end++) {
                 remaining -= slotItemCount(page, end);
             }
             int lowestLevel = removeSlots(cursor, level, end - cursor.slots[level]);
             // Rebalance only at the end. An earlier merge would pull the range into the preceding page, leaf after
             // leaf.
             if (remaining == 0) {
-                balance(cursor, lowestLevel);
+                mergeSparsePages(cursor, lowestLevel);
             }
         }
     }
@@ -214,7 +214,7 @@ final class BTreeEditor {
         cursor.addTotals(level, -count, -weight);
         BTreePage.removeSlots(page, from, slots, bytes);
         int lowestLevel = level;
-        while (cursor.root != 0 && BTreePage.slots(cursor.pages[lowestLevel]) == 0) {
+        while (cursor.root != 0 && BTreePage.slotCount(cursor.pages[lowestLevel]) == 0) {
             long empty = cursor.pages[lowestLevel++];
             if (empty == cursor.root) {
                 cursor.root = 0;
@@ -227,18 +227,18 @@ final class BTreeEditor {
     }
 
     /** Merges the sparse pages on the path with a neighbour, then removes roots that have only one child. */
-    private void balance(BTreeCursor cursor, int lowestLevel) {
+    private void mergeSparsePages(BTreeCursor cursor, int lowestLevel) {
         if (cursor.root == 0) {
             return;
         }
         for (int level = lowestLevel; level < cursor.height(); level++) {
             long parent = cursor.pages[level + 1];
             int index = cursor.slots[level + 1];
-            if (BTreePage.usedBytes(cursor.pages[level]) < MERGE_THRESHOLD_BYTES && !merge(parent, index)) {
-                var _ = merge(parent, index - 1);
+            if (BTreePage.usedBytes(cursor.pages[level]) < MERGE_THRESHOLD_BYTES && !tryMergeWithNext(parent, index)) {
+                var _ = tryMergeWithNext(parent, index - 1);
             }
         }
-        while (cursor.height() > 0 && BTreePage.slots(cursor.root) == 1) {
+        while (cursor.height() > 0 && BTreePage.slotCount(cursor.root) == 1) {
             long onlyChild = BTreePage.child(cursor.root, 0);
             BTreePageAllocator.retain(onlyChild);
             allocator.release(cursor.root);
@@ -247,9 +247,9 @@ final class BTreeEditor {
     }
 
     /** Merges a child with the next one, if both exist and fit. */
-    private boolean merge(long parent, int index) {
+    private boolean tryMergeWithNext(long parent, int index) {
         if (index < 0
-                || index + 1 >= BTreePage.slots(parent)
+                || index + 1 >= BTreePage.slotCount(parent)
                 || BTreePage.usedBytes(BTreePage.child(parent, index))
                                 + BTreePage.usedBytes(BTreePage.child(parent, index + 1))
                         > MERGED_BYTES_MAX) {
@@ -263,8 +263,8 @@ final class BTreeEditor {
             BTreePage.setKey(right, 0, BTreePage.key(parent, index + 1));
         }
         compact(left);
-        appendRecords(right, 0, BTreePage.slots(right), left);
-        BTreePage.addTotals(left, BTreePage.count(right), BTreePage.weight(right));
+        appendRecords(right, 0, BTreePage.slotCount(right), left);
+        BTreePage.addTotals(left, BTreePage.itemCount(right), BTreePage.weight(right));
         allocator.free(right);
         BTreePage.putChild(BTreePage.record(parent, index), left);
         BTreePage.removeSlots(parent, index + 1, 1, BTreePage.CHILD_BYTES);
@@ -293,7 +293,7 @@ final class BTreeEditor {
     }
 
     private static long slotItemCount(long page, int index) {
-        return BTreePage.level(page) > 0 ? BTreePage.childCount(page, index) : 1;
+        return BTreePage.level(page) > 0 ? BTreePage.childItemCount(page, index) : 1;
     }
 
     private long slotWeight(long page, int index) {
@@ -302,7 +302,7 @@ final class BTreeEditor {
         }
         long recordAddress = BTreePage.record(page, index);
         int length = (int) (scratchElement.read(recordAddress, BTreePage.hasPairs(page)) - recordAddress);
-        return recordWeight(length, BTreePage.shape(page)) + largeBytes(scratchElement, BTreePage.shape(page));
+        return recordWeight(length, BTreePage.shape(page)) + largeValueBytes(scratchElement, BTreePage.shape(page));
     }
 
     /**
@@ -313,11 +313,11 @@ final class BTreeEditor {
         return (length + BTreePage.SLOT_BYTES) * (shape == BTreePage.LIST ? 2L : 3L) / 2;
     }
 
-    private static long largeBytes(CollectionElement item, int shape) {
-        return largeBytes(item.member) + (shape == BTreePage.PAIRS ? largeBytes(item.value) : 0);
+    private static long largeValueBytes(CollectionElement item, int shape) {
+        return largeValueBytes(item.member) + (shape == BTreePage.PAIRS ? largeValueBytes(item.value) : 0);
     }
 
-    private static long largeBytes(CollectionScalar scalar) {
-        return scalar.large() == 0 ? 0 : LargeValueAllocator.bytes(scalar.length());
+    private static long largeValueBytes(CollectionScalar scalar) {
+        return scalar.largeValueAddress() == 0 ? 0 : LargeValueAllocator.bytes(scalar.length());
     }
 }

@@ -42,7 +42,7 @@ public final class BTreeImageWriter {
         roots.open(treeEntry).retain();
         byte[] copy = RawMemory.toArray(
                 treeEntry, (int) (KeyValueEntry.value(treeEntry) - treeEntry) + KeyValueEntry.valueLength(treeEntry));
-        queue.add(new QueuedCollection(pages, copy, entryDatabase, roots.members.root, roots.order.root));
+        queue.add(new QueuedCollection(pages, copy, entryDatabase, roots.memberTree.root, roots.orderTree.root));
         bytes += HELD_BYTES + copy.length;
     }
 
@@ -64,10 +64,10 @@ public final class BTreeImageWriter {
 
     private void open(QueuedCollection queued) {
         bytes -= HELD_BYTES + queued.entry.length;
-        RawMemory.copy(queued.entry, 0, entry.ensure(queued.entry.length, 0), queued.entry.length);
+        RawMemory.copy(queued.entry, 0, entry.ensureCapacity(queued.entry.length, 0), queued.entry.length);
         // With the time Long.MIN_VALUE, no field counts as expired. Expired fields belong in the image until they are
         // removed.
-        cursor.open(queued.pages, entry.address(), Long.MIN_VALUE).adopt();
+        cursor.open(queued.pages, entry.address(), Long.MIN_VALUE).takeRootOwnership();
         writing = true;
         database = queued.database;
     }
@@ -75,7 +75,8 @@ public final class BTreeImageWriter {
     /** Writes the next chunk of the current collection, or finishes that collection. */
     public void write(ShardImageBuffer target) {
         long entryAddress = entry.address();
-        long chunk = cursor.nextChunk(out, KeyValueEntry.key(entryAddress), KeyValueEntry.keyLength(entryAddress), 0);
+        long chunk =
+                cursor.encodeNextChunk(out, KeyValueEntry.key(entryAddress), KeyValueEntry.keyLength(entryAddress), 0);
         if (chunk == 0) {
             cursor.close();
             writing = false;
@@ -93,7 +94,7 @@ public final class BTreeImageWriter {
                 KeyValueEntry.deadline(entryAddress),
                 0);
         target.database(database);
-        RawMemory.copy(EncodedOperation.key(chunk), address, length);
+        RawMemory.copy(EncodedOperation.keyAddress(chunk), address, length);
         target.end(address + length);
     }
 

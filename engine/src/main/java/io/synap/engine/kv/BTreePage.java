@@ -55,7 +55,7 @@ final class BTreePage {
     private BTreePage() {}
 
     /** Initializes an empty page with one reference, and returns its address. */
-    static long format(long page, int level, int shape) {
+    static long initialize(long page, int level, int shape) {
         // One little-endian write sets the reference count (1), the level and the shape.
         RawMemory.putLong(page, 1 | (long) level << 32 | (long) shape << 40);
         clear(page);
@@ -70,11 +70,11 @@ final class BTreePage {
         RawMemory.putLong(page + SLOT_COUNT_OFFSET, (long) BYTES << 16);
     }
 
-    static int references(long page) {
+    static int referenceCount(long page) {
         return RawMemory.getInt(page);
     }
 
-    static void setReferences(long page, int references) {
+    static void setReferenceCount(long page, int references) {
         RawMemory.putInt(page, references);
     }
 
@@ -90,30 +90,30 @@ final class BTreePage {
         return shape(page) == PAIRS;
     }
 
-    static boolean hasLarge(long page) {
+    static boolean mayHaveLargeValues(long page) {
         return RawMemory.getByte(page + HAS_LARGE_OFFSET) != 0;
     }
 
-    static void markLarge(long page) {
+    static void setLargeValuesFlag(long page) {
         RawMemory.putByte(page + HAS_LARGE_OFFSET, (byte) 1);
     }
 
-    static int slots(long page) {
+    static int slotCount(long page) {
         return RawMemory.getUnsignedShort(page + SLOT_COUNT_OFFSET);
     }
 
     /** The bytes of slots and records. */
     static int usedBytes(long page) {
-        return slots(page) * SLOT_BYTES + RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET);
+        return slotCount(page) * SLOT_BYTES + RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET);
     }
 
     /** The bytes between the slots and the records. */
-    static int gap(long page) {
-        return RawMemory.getUnsignedShort(page + RECORDS_START_OFFSET) - HEADER_BYTES - slots(page) * SLOT_BYTES;
+    static int contiguousFreeBytes(long page) {
+        return RawMemory.getUnsignedShort(page + RECORDS_START_OFFSET) - HEADER_BYTES - slotCount(page) * SLOT_BYTES;
     }
 
     /** The number of items in the subtree. Address 0 stands for an empty tree. */
-    static long count(long page) {
+    static long itemCount(long page) {
         return page == 0 ? 0 : RawMemory.getLong(page + COUNT_OFFSET);
     }
 
@@ -136,34 +136,34 @@ final class BTreePage {
     }
 
     static long key(long page, int index) {
-        return RawMemory.getLong(slot(page, index)) & KEY_MASK;
+        return RawMemory.getLong(slotAddress(page, index)) & KEY_MASK;
     }
 
     static void setKey(long page, int index, long key) {
-        RawMemory.putLong(slot(page, index), key | (record(page, index) - page));
+        RawMemory.putLong(slotAddress(page, index), key | (record(page, index) - page));
     }
 
     static long record(long page, int index) {
-        return page + (RawMemory.getLong(slot(page, index)) & ~KEY_MASK);
+        return page + (RawMemory.getLong(slotAddress(page, index)) & ~KEY_MASK);
     }
 
     static long child(long page, int index) {
         return RawMemory.getLong(record(page, index));
     }
 
-    static long childCount(long page, int index) {
+    static long childItemCount(long page, int index) {
         return RawMemory.getLong(record(page, index) + 8);
     }
 
     /** Writes the record for a child, with its present number of items. */
     static void putChild(long record, long child) {
         RawMemory.putLong(record, child);
-        RawMemory.putLong(record + 8, count(child));
+        RawMemory.putLong(record + 8, itemCount(child));
     }
 
     /** Returns the first slot at or after {@code from} whose key is at least {@code key}. */
     static int lowerBound(long page, int from, long key) {
-        int slots = slots(page);
+        int slots = slotCount(page);
         int index = from;
         // Probes the last slot of each group of eight, then scans one group. Unlike the reads of a binary search, these
         // reads are independent, so their cache misses overlap.
@@ -181,9 +181,9 @@ final class BTreePage {
      * Like {@link #lowerBound}, but searches linearly from an estimate between {@code from} and the number of slots.
      */
     static int lowerBoundNear(long page, int from, long key, int estimate) {
-        long first = slot(page, from);
-        long end = slot(page, slots(page));
-        long slotAddress = slot(page, estimate);
+        long first = slotAddress(page, from);
+        long end = slotAddress(page, slotCount(page));
+        long slotAddress = slotAddress(page, estimate);
         // The offset in a slot is below the lowest bit of a key, so it does not change these comparisons.
         while (slotAddress < end && RawMemory.getLong(slotAddress) < key) {
             slotAddress += SLOT_BYTES;
@@ -199,18 +199,18 @@ final class BTreePage {
      * difference; halving both sides prevents overflow.
      */
     private static int oneIfBelow(long page, int index, long key) {
-        return (int) (((RawMemory.getLong(slot(page, index)) >> 1) - (key >> 1)) >>> 63);
+        return (int) (((RawMemory.getLong(slotAddress(page, index)) >> 1) - (key >> 1)) >>> 63);
     }
 
     /** Copies a record into the gap, which must have capacity for it and its slot. */
     static void insert(long page, int index, long key, long record, int length) {
-        int slots = slots(page);
+        int slots = slotCount(page);
         int offset = RawMemory.getUnsignedShort(page + RECORDS_START_OFFSET) - length;
         RawMemory.copy(record, page + offset, length);
         if (index < slots) {
-            RawMemory.copy(slot(page, index), slot(page, index + 1), (long) (slots - index) * SLOT_BYTES);
+            RawMemory.copy(slotAddress(page, index), slotAddress(page, index + 1), (long) (slots - index) * SLOT_BYTES);
         }
-        RawMemory.putLong(slot(page, index), key | offset);
+        RawMemory.putLong(slotAddress(page, index), key | offset);
         RawMemory.putShort(page + RECORDS_START_OFFSET, (short) offset);
         adjustCounts(page, 1, length);
     }
@@ -222,17 +222,20 @@ final class BTreePage {
         if (slots == 1 && record(page, index) == page + recordsStart) {
             RawMemory.putShort(page + RECORDS_START_OFFSET, (short) (recordsStart + recordBytes));
         }
-        RawMemory.copy(slot(page, index + slots), slot(page, index), (long) (slots(page) - index - slots) * SLOT_BYTES);
+        RawMemory.copy(
+                slotAddress(page, index + slots),
+                slotAddress(page, index),
+                (long) (slotCount(page) - index - slots) * SLOT_BYTES);
         adjustCounts(page, -slots, -recordBytes);
     }
 
     private static void adjustCounts(long page, int slots, int recordBytes) {
-        RawMemory.putShort(page + SLOT_COUNT_OFFSET, (short) (slots(page) + slots));
+        RawMemory.putShort(page + SLOT_COUNT_OFFSET, (short) (slotCount(page) + slots));
         RawMemory.putShort(page + RECORD_BYTES_OFFSET, (short)
                 (RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET) + recordBytes));
     }
 
-    static long slot(long page, int index) {
+    static long slotAddress(long page, int index) {
         return page + HEADER_BYTES + (long) index * SLOT_BYTES;
     }
 }

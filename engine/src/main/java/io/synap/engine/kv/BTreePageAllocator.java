@@ -60,11 +60,11 @@ public final class BTreePageAllocator {
     /** Frees some unused pages; returns true if there are more. */
     public boolean reclaimMemory() {
         boolean more = freeUnused(FREED_PER_RECLAIM);
-        return largeValues.freeUnused(FREED_PER_RECLAIM) || more;
+        return largeValues.freeUnreferenced(FREED_PER_RECLAIM) || more;
     }
 
     long create(int level, int shape) {
-        return BTreePage.format(allocate(), level, shape);
+        return BTreePage.initialize(allocate(), level, shape);
     }
 
     private long allocate() {
@@ -108,20 +108,20 @@ public final class BTreePageAllocator {
 
     /** Returns the page if it is not shared. Otherwise returns a private copy, and releases the original. */
     long unshare(long page) {
-        return BTreePage.references(page) == 1 ? page : copyAndRelease(page);
+        return BTreePage.referenceCount(page) == 1 ? page : copyAndRelease(page);
     }
 
     private long copyAndRelease(long page) {
         long copy = allocate();
         RawMemory.copy(page, copy, BTreePage.BYTES);
-        BTreePage.setReferences(copy, 1);
+        BTreePage.setReferenceCount(copy, 1);
         for (int slot = referringSlots(copy) - 1; slot >= 0; slot--) {
             if (BTreePage.level(copy) > 0) {
                 retain(BTreePage.child(copy, slot));
             } else {
                 var _ = scratchElement.read(BTreePage.record(copy, slot), BTreePage.hasPairs(copy));
-                retainLarge(scratchElement.member.large());
-                retainLarge(BTreePage.hasPairs(copy) ? scratchElement.value.large() : 0);
+                retainLarge(scratchElement.member.largeValueAddress());
+                retainLarge(BTreePage.hasPairs(copy) ? scratchElement.value.largeValueAddress() : 0);
             }
         }
         release(page);
@@ -137,7 +137,7 @@ public final class BTreePageAllocator {
     /** Adds a reference, unless the page is 0. */
     static void retain(long page) {
         if (page != 0) {
-            BTreePage.setReferences(page, BTreePage.references(page) + 1);
+            BTreePage.setReferenceCount(page, BTreePage.referenceCount(page) + 1);
         }
     }
 
@@ -146,8 +146,8 @@ public final class BTreePageAllocator {
         if (page == 0) {
             return;
         }
-        BTreePage.setReferences(page, BTreePage.references(page) - 1);
-        if (BTreePage.references(page) == 0) {
+        BTreePage.setReferenceCount(page, BTreePage.referenceCount(page) - 1);
+        if (BTreePage.referenceCount(page) == 0) {
             BTreePage.setNextUnused(page, unusedHead);
             unusedHead = page;
         }
@@ -176,10 +176,10 @@ public final class BTreePageAllocator {
     void releaseRecord(long page, int slot) {
         if (BTreePage.level(page) > 0) {
             release(BTreePage.child(page, slot));
-        } else if (BTreePage.hasLarge(page)) {
+        } else if (BTreePage.mayHaveLargeValues(page)) {
             var _ = scratchElement.read(BTreePage.record(page, slot), BTreePage.hasPairs(page));
-            releaseLarge(scratchElement.member.large());
-            releaseLarge(BTreePage.hasPairs(page) ? scratchElement.value.large() : 0);
+            releaseLarge(scratchElement.member.largeValueAddress());
+            releaseLarge(BTreePage.hasPairs(page) ? scratchElement.value.largeValueAddress() : 0);
         }
     }
 
@@ -210,6 +210,6 @@ public final class BTreePageAllocator {
 
     /** The number of slots to inspect for references to child pages or large values; 0 if the page cannot have any. */
     private static int referringSlots(long page) {
-        return BTreePage.level(page) > 0 || BTreePage.hasLarge(page) ? BTreePage.slots(page) : 0;
+        return BTreePage.level(page) > 0 || BTreePage.mayHaveLargeValues(page) ? BTreePage.slotCount(page) : 0;
     }
 }

@@ -41,7 +41,7 @@ public final class BTreePrefetcher {
 
     /** Whether an entry is a collection stored in B-trees; false for address 0. It reads only the entry's header. */
     public static boolean hasTrees(long entry) {
-        return entry != 0 && KeyValueEntry.has(entry, KeyValueEntry.TREES);
+        return entry != 0 && KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES);
     }
 
     /** Whether an entry is a hash, set or sorted set that is large enough to prefetch; false for address 0. */
@@ -50,7 +50,7 @@ public final class BTreePrefetcher {
             return false;
         }
         long root = BTreeCollection.membersRoot(KeyValueEntry.value(entry));
-        return BTreePage.count(root) >= COUNT_MIN && BTreePage.shape(root) != BTreePage.LIST;
+        return BTreePage.itemCount(root) >= COUNT_MIN && BTreePage.shape(root) != BTreePage.LIST;
     }
 
     /** Adds a search, if it {@link #accepts} the entry. */
@@ -85,9 +85,9 @@ public final class BTreePrefetcher {
             if (search.level == level) {
                 int estimate = search.estimate();
                 lines.add(search.page);
-                lines.add(BTreePage.slot(search.page, Math.max(0, estimate - SLOTS_AROUND)));
-                lines.add(BTreePage.slot(search.page, estimate));
-                lines.add(BTreePage.slot(search.page, Math.min(search.slots, estimate + SLOTS_AROUND)));
+                lines.add(BTreePage.slotAddress(search.page, Math.max(0, estimate - SLOTS_AROUND)));
+                lines.add(BTreePage.slotAddress(search.page, estimate));
+                lines.add(BTreePage.slotAddress(search.page, Math.min(search.slots, estimate + SLOTS_AROUND)));
             }
         }
         lines.load();
@@ -112,8 +112,8 @@ public final class BTreePrefetcher {
                 lines.add(BTreePage.record(page, slot));
                 lines.add(Math.min(BTreePage.record(page, slot) + ITEM_BYTES, page + BTreePage.BYTES - 1));
             } else {
-                lines.add(BTreePage.slot(page, search.slots) - 1);
-                lines.add(BTreePage.slot(page, search.slots) + BTreePage.gap(page) - 1);
+                lines.add(BTreePage.slotAddress(page, search.slots) - 1);
+                lines.add(BTreePage.slotAddress(page, search.slots) + BTreePage.contiguousFreeBytes(page) - 1);
             }
         }
         lines.load();

@@ -56,9 +56,9 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     /** The encoding name that OBJECT ENCODING returns for a collection. */
-    public static String encoding(long entry) {
+    public static String redisEncodingName(long entry) {
         ValueType type = KeyValueEntry.type(entry);
-        boolean compact = !KeyValueEntry.has(entry, KeyValueEntry.TREES);
+        boolean compact = !KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES);
         if (type == ValueType.LIST) {
             return compact && KeyValueEntry.valueLength(entry) <= LISTPACK_LIST_BYTES_MAX ? "listpack" : "quicklist";
         }
@@ -69,14 +69,14 @@ public final class CollectionCursor implements AutoCloseable {
                     && (type != ValueType.HASH || packedItems.item.value.length() <= LISTPACK_TEXT_BYTES_MAX);
         }
         if (compact) {
-            return KeyValueEntry.has(entry, KeyValueEntry.INTEGERS) ? "intset" : "listpack";
+            return KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.INTEGERS) ? "intset" : "listpack";
         }
         return type == ValueType.SORTED_SET ? "skiplist" : "hashtable";
     }
 
     /** The number of items in the entry of a collection. */
     public static long size(long entry, long now) {
-        EncodedCollection collection = KeyValueEntry.has(entry, KeyValueEntry.TREES)
+        EncodedCollection collection = KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES)
                 ? new BTreeCollection(null).open(entry)
                 : new PackedCollection().open(entry);
         return collection.count() - collection.countExpired(now);
@@ -89,19 +89,19 @@ public final class CollectionCursor implements AutoCloseable {
 
     CollectionCursor open(BTreePageAllocator owner, long entry, long now) {
         // Frees oversized text buffers from the previous collection.
-        collection.item.member.shrink();
-        collection.item.value.shrink();
+        collection.item.member.releaseOversizedBuffer();
+        collection.item.value.releaseOversizedBuffer();
         if (entry == 0) {
             collection = packed().create(ValueType.SET);
         } else {
-            collection = KeyValueEntry.has(entry, KeyValueEntry.TREES) ? trees.open(entry) : packed().open(entry);
+            collection =
+                    KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES) ? trees.open(entry) : packed().open(entry);
         }
         pages = owner;
         readTime = now;
         rankCount = collection.count();
-        // The flag TIMED marks a hash with field TTLs.
         boolean hasExpiredFields = entry != 0
-                && KeyValueEntry.has(entry, KeyValueEntry.TIMED)
+                && KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.HAS_FIELD_TTLS)
                 && KeyValueEntry.firstFieldDeadline(entry) <= now;
         size = hasExpiredFields ? rankCount - collection.countExpired(now) : rankCount;
         chunksWritten = 0;
@@ -120,7 +120,7 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     /** Whether the collection uses the packed encoding, which has at most 512 items and 16 KiB. */
-    public boolean isSmall() {
+    public boolean isPacked() {
         return collection != trees;
     }
 
@@ -144,7 +144,7 @@ public final class CollectionCursor implements AutoCloseable {
         return !collection.item.isExpired(readTime) || next();
     }
 
-    /** Moves to the next item, after {@link #seek} or {@link #rankOf}; false at the end. */
+    /** Moves to the next item, after {@link #seek} or {@link #seekToMember}; false at the end. */
     public boolean next() {
         return step(1);
     }
@@ -165,7 +165,7 @@ public final class CollectionCursor implements AutoCloseable {
         return false;
     }
 
-    /** The rank of the item, after {@link #seek} or {@link #rankOf}. */
+    /** The rank of the item, after {@link #seek} or {@link #seekToMember}. */
     public long rank() {
         return currentRank;
     }
@@ -179,7 +179,7 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     /** Moves to a member of a sorted set and returns its rank; -1 if it is absent. */
-    public long rankOf(long member, int length) {
+    public long seekToMember(long member, int length) {
         if (!find(member, length)) {
             return -1;
         }
@@ -191,7 +191,7 @@ public final class CollectionCursor implements AutoCloseable {
      * Counts the sorted set's members with a lower score or, with {@code orEqual}, an equal score too. It invalidates
      * the position.
      */
-    public long countBelow(double score, boolean orEqual) {
+    public long countBelowScore(double score, boolean orEqual) {
         probe.value.setScore(score);
         return collection.countBefore(probe, orEqual ? 1 : -1);
     }
@@ -200,7 +200,7 @@ public final class CollectionCursor implements AutoCloseable {
      * Counts the members that sort lexicographically before these bytes or, with {@code orEqual}, equal them. All
      * scores must be equal. It invalidates the position.
      */
-    public long countBefore(long member, int length, boolean orEqual) {
+    public long countBeforeMember(long member, int length, boolean orEqual) {
         probe.member.setText(member, length);
         long low = 0;
         for (long high = rankCount; low < high; ) {
@@ -222,13 +222,13 @@ public final class CollectionCursor implements AutoCloseable {
      * Not for lists.
      */
     public long scan(long cursor, int countHint, Runnable visitor) {
-        if (isSmall()) {
+        if (isPacked()) {
             for (boolean more = seek(0); more; more = next()) {
                 visitor.run();
             }
             return 0;
         }
-        BTreeCursor members = trees.members;
+        BTreeCursor members = trees.memberTree;
         // The cursor is a tree key without its offset bits. Restore the key, with the sign bit cleared.
         long key = (cursor << (BTreePage.OFFSET_BITS + 1)) >>> 1;
         // With -1, the search ignores the probe and stops before the first item with this key.
@@ -263,7 +263,7 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     /** Whether {@link #member} has these bytes. */
-    public boolean isMember(long address, int length) {
+    public boolean memberEquals(long address, int length) {
         return collection.item.member.hasSameText(probe.member.setText(address, length));
     }
 
@@ -293,11 +293,11 @@ public final class CollectionCursor implements AutoCloseable {
      */
     public CollectionCursor retain() {
         CollectionCursor retained = new CollectionCursor();
-        if (isSmall()) {
+        if (isPacked()) {
             retained.collection = retained.packed().copyOf(packed());
         } else {
             retained.trees
-                    .open(trees.type, trees.members.root, trees.order.root)
+                    .open(trees.type, trees.memberTree.root, trees.orderTree.root)
                     .retain();
             retained.retainedAllocator.set(pages);
         }
@@ -309,7 +309,7 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     /** Takes ownership of the caller's references to the roots, so that {@link #close} releases them. */
-    void adopt() {
+    void takeRootOwnership() {
         retainedAllocator.set(pages);
     }
 
@@ -320,7 +320,7 @@ public final class CollectionCursor implements AutoCloseable {
      * @param deadline the key's deadline; 0 for none
      * @return the operation's address; 0 after the last operation
      */
-    public long nextChunk(CollectionOperationWriter out, long key, int keyLength, long deadline) {
+    public long encodeNextChunk(CollectionOperationWriter out, long key, int keyLength, long deadline) {
         boolean first = chunksWritten++ == 0;
         boolean more = first ? seek(0) : next();
         if (!more && !first) {
@@ -328,9 +328,11 @@ public final class CollectionCursor implements AutoCloseable {
         }
         ValueType type = type();
         int options = chunkOptions();
-        var _ = first ? out.replace(type, key, keyLength, options, deadline) : out.put(type, key, keyLength, options);
+        var _ = first
+                ? out.beginReplace(type, key, keyLength, options, deadline)
+                : out.beginPut(type, key, keyLength, options);
         for (; more; more = out.itemBytes() < CHUNK_BYTES && next()) {
-            addItem(out, options);
+            writeCurrentItem(out, options);
         }
         return out.end();
     }
@@ -340,13 +342,13 @@ public final class CollectionCursor implements AutoCloseable {
      * TTLs, otherwise 0.
      */
     public int chunkOptions() {
-        return type() == ValueType.HASH && (isSmall() || trees.order.root != 0)
+        return type() == ValueType.HASH && (isPacked() || trees.orderTree.root != 0)
                 ? CollectionOperationWriter.WITH_DEADLINES
                 : 0;
     }
 
     /** Adds the item at the cursor to a PUT with the {@link #chunkOptions}. */
-    public void addItem(CollectionOperationWriter out, int options) {
+    public void writeCurrentItem(CollectionOperationWriter out, int options) {
         out.member(member(), memberLength());
         if (type() == ValueType.HASH) {
             out.value(value(), valueLength());
@@ -366,8 +368,8 @@ public final class CollectionCursor implements AutoCloseable {
     public void close() {
         BTreePageAllocator owner = retainedAllocator.getAndSet(null);
         if (owner != null) {
-            owner.releaseLater(trees.members.root);
-            owner.releaseLater(trees.order.root);
+            owner.releaseLater(trees.memberTree.root);
+            owner.releaseLater(trees.orderTree.root);
         }
     }
 }

@@ -53,7 +53,7 @@ final class CollectionEditor {
         hash = nameHash;
         slot = nameSlot;
         changed = false;
-        inPlace = entry != 0 && KeyValueEntry.has(entry, KeyValueEntry.TREES);
+        inPlace = entry != 0 && KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES);
         collection = entry == 0 ? packed.create(type) : inPlace ? trees.open(entry) : packed.open(entry);
     }
 
@@ -86,13 +86,13 @@ final class CollectionEditor {
     /** Copies the content of another entry. The edited collection must be empty. */
     void copy(long source) {
         changed = true;
-        collection = KeyValueEntry.has(source, KeyValueEntry.TREES)
+        collection = KeyValueEntry.hasAnyFlag(source, KeyValueEntry.TREES)
                 ? trees.open(source).retain()
                 : packed.open(source).makeWritable();
         // Leftovers are removed sorted set members that await lazy deletion. The copy shares them, so it needs its own
         // cleanup.
         if (collection == trees && trees.hasLeftovers()) {
-            lazyDeleter.add(key, keyLength, trees.members.root, 0, trees.members.count());
+            lazyDeleter.add(key, keyLength, trees.memberTree.root, 0, trees.memberTree.count());
         }
     }
 
@@ -102,8 +102,8 @@ final class CollectionEditor {
      */
     void adopt(BTreeCollection staged) {
         changed = true;
-        collection =
-                trees.open(staged.type, staged.members.root, staged.order.root).retain();
+        collection = trees.open(staged.type, staged.memberTree.root, staged.orderTree.root)
+                .retain();
     }
 
     /**
@@ -142,11 +142,11 @@ final class CollectionEditor {
         if (collection != trees || trees.type != ValueType.SORTED_SET || count < SortedSetLazyDeleter.RANGE_MIN) {
             collection.removeRange(from, count);
         } else if (remaining <= Math.min(count, REBUILD_MEMBERS_MAX)) {
-            trees.cutRange(from, count);
-            keys.pages.release(trees.rebuildMembers());
+            trees.removeRangeFromOrderTree(from, count);
+            keys.pages.release(trees.rebuildMemberTree());
         } else {
-            lazyDeleter.add(key, keyLength, trees.order.root, from, count);
-            trees.cutRange(from, count);
+            lazyDeleter.add(key, keyLength, trees.orderTree.root, from, count);
+            trees.removeRangeFromOrderTree(from, count);
         }
     }
 
@@ -171,7 +171,7 @@ final class CollectionEditor {
         if (size > 0 || collection == trees) {
             // Trees are stored even before a removal, so that the entry has the current roots to release.
             ValuePatch value = collection == trees
-                    ? trees.toValuePatch(valuePatch, rootsBuffer.address(), inPlace)
+                    ? trees.writeValuePatch(valuePatch, rootsBuffer.address(), inPlace)
                     : packed.toValuePatch(valuePatch);
             var _ = keys.store(hash, slot, key, keyLength, version, deadline, value, now);
         }

@@ -70,7 +70,7 @@ final class CollectionElement {
 
     /** The maximum encoded size of this item in a packed collection. */
     long bytesMax(boolean isPair) {
-        return (long) DEADLINE_BYTES + member.bytesMax() + (isPair ? value.bytesMax() : 0);
+        return (long) DEADLINE_BYTES + member.encodedBytesMax() + (isPair ? value.encodedBytesMax() : 0);
     }
 
     boolean isExpired(long now) {

@@ -39,7 +39,7 @@ public final class CollectionOperationExecutor {
      * trees are adopted instead of inserting the items one by one.
      */
     @Nullable
-    StagedCollection offered;
+    StagedCollection prebuiltCollection;
 
     // The collection type of the current operation.
     private ValueType type = ValueType.SET;
@@ -85,7 +85,7 @@ public final class CollectionOperationExecutor {
         }
         boolean isNew = bytes > 0 && (currentEntry == 0 || hasOption(REPLACE));
         return bytes
-                + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), /* deadline= */ true, 0) : 0)
+                + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), /* hasDeadline= */ true, 0) : 0)
                 - replacedBytes;
     }
 
@@ -106,7 +106,7 @@ public final class CollectionOperationExecutor {
     }
 
     /** Starts building a collection that is not yet part of the shard's state. */
-    public StagedCollection stage(ValueType valueType) {
+    public StagedCollection newStagedCollection(ValueType valueType) {
         return new StagedCollection(this, keys.pages, valueType);
     }
 
@@ -124,7 +124,7 @@ public final class CollectionOperationExecutor {
         now = time;
         addedOrRemovedCount = 0;
         updatedCount = 0;
-        body.of(operation).skip(CollectionOperationWriter.HEAD_BYTES);
+        body.wrap(operation).skip(CollectionOperationWriter.HEAD_BYTES);
     }
 
     private boolean hasOption(int option) {
@@ -157,7 +157,12 @@ public final class CollectionOperationExecutor {
         }
         long baseEntry = hasOption(REPLACE) ? 0 : currentEntry;
         editor.open(
-                EncodedOperation.key(operation), EncodedOperation.keyLength(operation), hash, slot, baseEntry, type);
+                EncodedOperation.keyAddress(operation),
+                EncodedOperation.keyLength(operation),
+                hash,
+                slot,
+                baseEntry,
+                type);
         long deadline = baseEntry == 0 ? EncodedOperation.deadline(operation) : KeyValueEntry.deadline(baseEntry);
         if (verb == CollectionVerb.COPY) {
             long source = readCopySource();
@@ -166,8 +171,8 @@ public final class CollectionOperationExecutor {
                 deadline = KeyValueEntry.deadline(source);
                 addedOrRemovedCount = editor.size(now);
             }
-        } else if (offered != null && hasOption(REPLACE) && offered.isResultOf(operation, now)) {
-            editor.adopt(offered.trees);
+        } else if (prebuiltCollection != null && hasOption(REPLACE) && prebuiltCollection.isResultOf(operation, now)) {
+            editor.adopt(prebuiltCollection.trees);
             addedOrRemovedCount = editor.size(now);
         } else if (type != ValueType.LIST || currentEntry != 0 || !hasOption(IF_PRESENT)) {
             // For a list, IF_PRESENT requires the key to exist, as with LPUSHX. For other types it applies to each
@@ -194,8 +199,8 @@ public final class CollectionOperationExecutor {
 
     /** Returns the source entry of a COPY; 0 if it is absent or has another type. */
     private long readCopySource() {
-        long name = body.bytes();
-        long slot = keys.table.slotOf(keys.table.hashOf(name, body.bytesLength()), name, body.bytesLength());
+        long name = body.nextBytesAddress();
+        long slot = keys.table.slotOf(keys.table.hashOf(name, body.lastBytesLength()), name, body.lastBytesLength());
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
         return entry == 0 || KeyValueEntry.isExpired(entry, now) || KeyValueEntry.type(entry) != type ? 0 : entry;
     }
@@ -209,6 +214,7 @@ public final class CollectionOperationExecutor {
         while (body.hasMore()) {
             long count = editor.collection().count();
             if (verb == CollectionVerb.REMOVE_RANGES) {
+                // Each range is encoded as its first rank and its item count.
                 removeRange(body.getLong(), body.getLong(), count);
                 continue;
             }
@@ -228,9 +234,9 @@ public final class CollectionOperationExecutor {
     }
 
     private void readItem(CollectionVerb verb) {
-        element.member.setText(body.bytes(), body.bytesLength());
+        element.member.setText(body.nextBytesAddress(), body.lastBytesLength());
         if (verb == CollectionVerb.PUT && type == ValueType.HASH) {
-            element.value.setText(body.bytes(), body.bytesLength());
+            element.value.setText(body.nextBytesAddress(), body.lastBytesLength());
         } else if (verb == CollectionVerb.PUT && type == ValueType.SORTED_SET) {
             element.value.setScore(Double.longBitsToDouble(body.getLong()));
         }
@@ -272,7 +278,7 @@ public final class CollectionOperationExecutor {
             if (element.isExpired(now)) {
                 editor.removeFound();
             } else {
-                editor.put(element, /* found= */ true);
+                editor.put(element, /* memberExists= */ true);
             }
             updatedCount++;
         }
@@ -287,7 +293,7 @@ public final class CollectionOperationExecutor {
             editor.removeFound();
             var _ = editor.collection().find(element);
         }
-        editor.put(element, /* found= */ false);
+        editor.put(element, /* memberExists= */ false);
         addedOrRemovedCount++;
     }
 
@@ -316,11 +322,11 @@ public final class CollectionOperationExecutor {
     }
 
     /** Restores one chunk of a large collection from an image item. The slot is 0 for the first chunk. */
-    public void restorePart(long item, long hash, long slot, long version, long time) {
+    public void restoreChunk(long item, long hash, long slot, long version, long time) {
         // With the earliest possible time, no restored field counts as expired.
         beginReading(item, Long.MIN_VALUE);
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
-        editor.open(EncodedOperation.key(item), EncodedOperation.keyLength(item), hash, slot, entry, type);
+        editor.open(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item), hash, slot, entry, type);
         editor.convertToTrees();
         applyItems(CollectionVerb.PUT, 0);
         editor.store(editor.collection().count(), version, EncodedOperation.deadline(item), time);

@@ -207,7 +207,7 @@ final class CollectionScalar {
     }
 
     /** The maximum number of bytes that {@link #put} writes for a packed collection. */
-    int bytesMax() {
+    int encodedBytesMax() {
         return HEAD_BYTES_MAX + (kind == INLINE_TEXT ? length : 0);
     }
 
@@ -224,13 +224,13 @@ final class CollectionScalar {
     }
 
     /** The address of the large value that holds the text; 0 if the text is inline. */
-    long large() {
+    long largeValueAddress() {
         return kind == LARGE_TEXT ? payload : 0;
     }
 
     /** The length of the text. */
     int length() {
-        return kind == INTEGER ? RespText.length(payload) : length;
+        return kind == INTEGER ? RespText.decimalLength(payload) : length;
     }
 
     /** The address of the text. It is valid until this scalar is set or decoded again. */
@@ -253,14 +253,14 @@ final class CollectionScalar {
             address = textBuffer.address();
             var _ = RespText.putLong(address, payload);
         } else {
-            address = textBuffer.ensure(length, 0);
+            address = textBuffer.ensureCapacity(length, 0);
             LargeValueAllocator.copy(payload, 0, length, address);
         }
         return address;
     }
 
     /** Frees the copy of a long text. */
-    void shrink() {
+    void releaseOversizedBuffer() {
         if (textBuffer != null && textBuffer.capacity() > 4 * PIECE_BYTES) {
             textBuffer = null;
         }
@@ -279,7 +279,7 @@ final class CollectionScalar {
             return false;
         }
         return (kind == INLINE_TEXT && other.kind == INLINE_TEXT)
-                ? RawMemory.same(address, other.address, length)
+                ? RawMemory.contentEquals(address, other.address, length)
                 : compareText(other) == 0;
     }
 

@@ -142,7 +142,7 @@ public final class HashTableSegment {
             if (slot == 0) {
                 return 0;
             }
-            if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.hasKey(entry(slot), key, keyLength)) {
+            if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.keyEquals(entry(slot), key, keyLength)) {
                 return slotAddress(segment, index);
             }
             index = next(index);

@@ -34,7 +34,7 @@ public final class KeyOperationExecutor {
 
     private final KeySpace keys;
     private final DataTypeStore.ReadinessListener readinessListener;
-    /** Reusable arrays for {@link #keyBytes}, indexed by key length. */
+    /** Reusable arrays for {@link #copyKeyToReusedArray}, indexed by key length. */
     private final byte[][] keyCopies = new byte[128][];
 
     /**
@@ -73,18 +73,18 @@ public final class KeyOperationExecutor {
      * The bytes that an operation adds; 0 if its conditions or limits reject it. An expired entry counts as
      * existing, because the operation frees its bytes too.
      */
-    public long growth(long op, long time, int limit) {
-        begin(op, 0, time, limit);
+    public long growth(long op, long time, int valueLimitBytes) {
+        begin(op, 0, time, valueLimitBytes);
         var _ = lookUpKey(dryRunOutcome);
         if (EncodedOperation.type(op) == OperationType.COLLECTION) {
-            return keys.collections().growth(op, currentEntry, now);
+            return keys.collectionExecutor().growth(op, currentEntry, now);
         }
         int oldLength = currentEntry == 0 ? 0 : KeyValueEntry.valueLength(currentEntry);
         long length = EncodedOperation.valueLength(op);
         boolean hasDeadline = currentDeadline() != 0;
         switch (EncodedOperation.type(op)) {
             case OperationType.SET -> {
-                if (!conditionHolds(dryRunOutcome)) {
+                if (!checkWriteConditions(dryRunOutcome)) {
                     return 0;
                 }
                 hasDeadline = (flags & HAS_DEADLINE) != 0 || ((flags & KEEP_DEADLINE) != 0 && hasDeadline);
@@ -92,7 +92,7 @@ public final class KeyOperationExecutor {
             case OperationType.APPEND -> length += oldLength;
             case OperationType.SET_RANGE -> {
                 long offset = EncodedOperation.argument(op);
-                if (length == 0 || offset < 0 || offset > Math.max(limit, oldLength)) {
+                if (length == 0 || offset < 0 || offset > Math.max(valueLimitBytes, oldLength)) {
                     return 0;
                 }
                 length = Math.max(oldLength, offset + length);
@@ -108,39 +108,44 @@ public final class KeyOperationExecutor {
             }
         }
         long replacedBytes = slot == 0 ? 0 : KeyValueEntry.bytes(KeySpace.entryAt(slot));
-        return length > limit ? 0 : KeyValueEntry.bytes(keyLength, hasDeadline, (int) length) - replacedBytes;
+        return length > valueLimitBytes ? 0 : KeyValueEntry.bytes(keyLength, hasDeadline, (int) length) - replacedBytes;
     }
 
     /** Whether a SET, or an item for a collection, is longer than the limit. */
-    public boolean exceedsValueLimit(long op, int limit) {
+    public boolean exceedsValueLimit(long op, int valueLimitBytes) {
         return switch (EncodedOperation.type(op)) {
-            case OperationType.SET -> EncodedOperation.valueLength(op) > limit;
-            case OperationType.COLLECTION -> keys.collections().exceedsValueLimit(op, limit);
+            case OperationType.SET -> EncodedOperation.valueLength(op) > valueLimitBytes;
+            case OperationType.COLLECTION -> keys.collectionExecutor().exceedsValueLimit(op, valueLimitBytes);
             default -> false;
         };
     }
 
-    private void begin(long op, long sequence, long time, int limit) {
+    private void begin(long op, long sequence, long time, int valueLimitBytes) {
         operation = op;
         flags = EncodedOperation.flags(op);
         version = sequence;
         now = time;
-        valueBytesMax = limit;
+        valueBytesMax = valueLimitBytes;
     }
 
     /**
-     * Executes an operation. The sequence number is consumed only if the outcome is "applied". {@code limit} is the
+     * Executes an operation. The sequence number is consumed only if the outcome is "applied". {@code valueLimitBytes} is the
      * maximum value size in bytes.
      */
     public void execute(
-            long op, long sequence, long time, int limit, OperationOutcome outcome, OperationResultSink sink) {
-        begin(op, sequence, time, limit);
+            long op,
+            long sequence,
+            long time,
+            int valueLimitBytes,
+            OperationOutcome outcome,
+            OperationResultSink sink) {
+        begin(op, sequence, time, valueLimitBytes);
         outcome.clear();
         switch (EncodedOperation.type(op)) {
             case OperationType.COLLECTION -> executeCollection(lookUpKey(outcome));
             case OperationType.SET -> set(lookUpKey(outcome), sink);
             case OperationType.DELETE -> delete(lookUpKey(outcome), sink);
-            case OperationType.EXPIRE -> expire(lookUpKey(outcome));
+            case OperationType.EXPIRE -> setOrClearTtl(lookUpKey(outcome));
             case OperationType.FLUSH -> flush(outcome);
             default -> changeString(lookUpKey(outcome), sink);
         }
@@ -162,7 +167,7 @@ public final class KeyOperationExecutor {
 
     /** Finds the operation's key, and sets its current version in the outcome, which it returns. */
     private OperationOutcome lookUpKey(OperationOutcome outcome) {
-        key = EncodedOperation.key(operation);
+        key = EncodedOperation.keyAddress(operation);
         keyLength = EncodedOperation.keyLength(operation);
         hash = keys.table.hashOf(key, keyLength);
         slot = keys.table.slotOf(hash, key, keyLength);
@@ -173,18 +178,18 @@ public final class KeyOperationExecutor {
     }
 
     private void executeCollection(OperationOutcome outcome) {
-        if (keys.collections().exceedsValueLimit(operation, valueBytesMax)) {
+        if (keys.collectionExecutor().exceedsValueLimit(operation, valueBytesMax)) {
             outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
-        } else if (keys.collections().execute(operation, hash, slot, currentEntry, version, now, outcome)) {
+        } else if (keys.collectionExecutor().execute(operation, hash, slot, currentEntry, version, now, outcome)) {
             // A list or sorted set was created, so clients that block on this key are woken.
-            readinessListener.ready(DataTypeStore.Kind.KEY, keyBytes());
+            readinessListener.ready(DataTypeStore.Kind.KEY, copyKeyToReusedArray());
         }
     }
 
     /**
      * Copies the key into a reused array. That avoids garbage when a list that serves as a queue is created repeatedly.
      */
-    private byte[] keyBytes() {
+    private byte[] copyKeyToReusedArray() {
         if (keyLength >= keyCopies.length) {
             return RawMemory.toArray(key, keyLength);
         }
@@ -205,7 +210,7 @@ public final class KeyOperationExecutor {
     }
 
     private void set(OperationOutcome outcome, OperationResultSink sink) {
-        if (!emitOldValue(outcome, sink) || !conditionHolds(outcome)) {
+        if (!tryEmitOldValue(outcome, sink) || !checkWriteConditions(outcome)) {
             return;
         }
         int length = EncodedOperation.valueLength(operation);
@@ -219,18 +224,18 @@ public final class KeyOperationExecutor {
         } else if ((flags & KEEP_DEADLINE) != 0) {
             deadline = currentDeadline();
         }
-        store(deadline, valuePatch.replacing(EncodedOperation.value(operation), length));
+        store(deadline, valuePatch.replacing(EncodedOperation.valueAddress(operation), length));
         outcome.markApplied(version);
     }
 
     private void delete(OperationOutcome outcome, OperationResultSink sink) {
-        if (emitOldValue(outcome, sink) && conditionHolds(outcome) && currentEntry != 0) {
-            remove(outcome);
+        if (tryEmitOldValue(outcome, sink) && checkWriteConditions(outcome) && currentEntry != 0) {
+            removeAndMarkApplied(outcome);
         }
     }
 
     /** Executes EXPIRE, or PERSIST if the operation has no deadline. The outcome's number is 1 if the key changed. */
-    private void expire(OperationOutcome outcome) {
+    private void setOrClearTtl(OperationOutcome outcome) {
         if (currentEntry == 0) {
             return;
         }
@@ -247,7 +252,7 @@ public final class KeyOperationExecutor {
             return;
         }
         if (deadline <= now) {
-            remove(outcome);
+            removeAndMarkApplied(outcome);
         } else {
             storeAndMarkApplied(outcome, deadline, valuePatch.keeping(currentEntry));
             outcome.setNumber(1);
@@ -292,8 +297,8 @@ public final class KeyOperationExecutor {
         String base = currentEntry == 0
                 ? "0"
                 : DecimalTextCodec.text(KeyValueEntry.value(currentEntry), KeyValueEntry.valueLength(currentEntry));
-        String delta =
-                DecimalTextCodec.text(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+        String delta = DecimalTextCodec.text(
+                EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation));
         BigDecimal left = DecimalTextCodec.decimal(base);
         BigDecimal right = DecimalTextCodec.decimal(delta);
         if (left == null || right == null) {
@@ -319,7 +324,7 @@ public final class KeyOperationExecutor {
     private void append(OperationOutcome outcome) {
         int oldLength = currentEntry == 0 ? 0 : KeyValueEntry.valueLength(currentEntry);
         int length = EncodedOperation.valueLength(operation);
-        long source = EncodedOperation.value(operation);
+        long source = EncodedOperation.valueAddress(operation);
         if ((long) oldLength + length > valueBytesMax) {
             outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
             return;
@@ -346,7 +351,7 @@ public final class KeyOperationExecutor {
             outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
             return;
         }
-        long source = EncodedOperation.value(operation);
+        long source = EncodedOperation.valueAddress(operation);
         ValuePatch patched = valuePatch.patching(currentEntry, (int) offset, source, length);
         int total = patched.totalLength();
         storeAndMarkApplied(outcome, currentDeadline(), patched);
@@ -365,7 +370,7 @@ public final class KeyOperationExecutor {
             return;
         }
         long cost = EncodedOperation.argument(operation);
-        long capacity = RawMemory.getLong(EncodedOperation.value(operation));
+        long capacity = RawMemory.getLong(EncodedOperation.valueAddress(operation));
         long nowNanos = now * NANOS_PER_MILLI;
         // Clamp, because after a change of the limit or a clock jump the deficit can exceed the capacity.
         long refillNanos = Math.clamp(fullAtNanos - nowNanos, 0, capacity);
@@ -409,7 +414,8 @@ public final class KeyOperationExecutor {
             if (!allExpired) {
                 // Stop after this hash: it gets the sequence number as its version, and versions must be unique,
                 // because the deadline indexes identify entries by them.
-                return removed + keys.collections().expireFields(dueHash, dueSlot, countMax - removed, sequence, time);
+                return removed
+                        + keys.collectionExecutor().expireFields(dueHash, dueSlot, countMax - removed, sequence, time);
             }
             keys.remove(dueHash, dueSlot);
             removed++;
@@ -421,7 +427,7 @@ public final class KeyOperationExecutor {
      * Passes the old value to the sink if RETURN_OLD is set. Returns false if the operation is rejected for the key's
      * type.
      */
-    private boolean emitOldValue(OperationOutcome outcome, OperationResultSink sink) {
+    private boolean tryEmitOldValue(OperationOutcome outcome, OperationResultSink sink) {
         if ((flags & RETURN_OLD) == 0 || currentEntry == 0) {
             return true;
         }
@@ -436,7 +442,7 @@ public final class KeyOperationExecutor {
      * Checks the compare-and-set version and the NX and XX conditions. A version mismatch also marks the outcome as
      * rejected.
      */
-    private boolean conditionHolds(OperationOutcome outcome) {
+    private boolean checkWriteConditions(OperationOutcome outcome) {
         if ((flags & IF_VERSION) != 0 && EncodedOperation.argument(operation) != currentVersion()) {
             outcome.markRejected(ErrorCode.VERSION_MISMATCH, currentVersion());
             return false;
@@ -453,7 +459,7 @@ public final class KeyOperationExecutor {
         currentEntry = keys.store(hash, slot, key, keyLength, version, deadline, patch, now);
     }
 
-    private void remove(OperationOutcome outcome) {
+    private void removeAndMarkApplied(OperationOutcome outcome) {
         keys.remove(hash, slot);
         currentEntry = 0;
         outcome.markApplied(0);

@@ -60,9 +60,9 @@ public final class KeySpace {
     /** Flushed content that is not freed yet. */
     private final Queue<LazyFreedKeySpace> flushedKeySpaces = new ArrayDeque<>();
 
-    private @Nullable CollectionOperationExecutor collections;
+    private @Nullable CollectionOperationExecutor collectionExecutor;
     /** The number of collections that are stored in B-trees. */
-    private long treeCount;
+    private long treeCollectionCount;
 
     public KeySpace(PagePool pool, long hashSeed, LruLfuClock accessClock) {
         this.entrySlab = new SlabAllocator(pool);
@@ -76,11 +76,11 @@ public final class KeySpace {
         this.accessClock = accessClock;
     }
 
-    public CollectionOperationExecutor collections() {
-        if (collections == null) {
-            collections = new CollectionOperationExecutor(this);
+    public CollectionOperationExecutor collectionExecutor() {
+        if (collectionExecutor == null) {
+            collectionExecutor = new CollectionOperationExecutor(this);
         }
-        return collections;
+        return collectionExecutor;
     }
 
     /** When a key or a field expires next; Long.MAX_VALUE if none does. */
@@ -110,10 +110,10 @@ public final class KeySpace {
 
     /** Counts an access for the eviction policy. */
     public void touch(long entry, long now) {
-        int oldAccessStats = KeyValueEntry.access(entry);
+        int oldAccessStats = KeyValueEntry.accessStats(entry);
         int accessStats = accessClock.afterAccess(oldAccessStats, now);
         if (accessStats != oldAccessStats) {
-            KeyValueEntry.setAccess(entry, accessStats);
+            KeyValueEntry.setAccessStats(entry, accessStats);
         }
     }
 
@@ -121,7 +121,7 @@ public final class KeySpace {
         if (!KeyValueEntry.isLarge(entry)) {
             throw new IllegalArgumentException("the entry's value is not large");
         }
-        return new LargeValueHandle(largeValues, KeyValueEntry.pieces(entry));
+        return new LargeValueHandle(largeValues, KeyValueEntry.largeValueAddress(entry));
     }
 
     public static long entryAt(long slot) {
@@ -157,16 +157,16 @@ public final class KeySpace {
         }
         if (!flushedKeySpaces.isEmpty()) {
             // Free flushed content as new keys are stored, so that repeated filling and flushing uses bounded memory.
-            var _ = freeDetached();
+            var _ = freeFlushedSlice();
         }
         int accessStats;
         if (slot == 0) {
             accessStats = accessClock.initialAccess(now);
         } else {
             long old = entryAt(slot);
-            accessStats = accessClock.afterAccess(KeyValueEntry.access(old), now);
+            accessStats = accessClock.afterAccess(KeyValueEntry.accessStats(old), now);
             untrack(old, patch.base != 0 || patch.changedInPlace);
-            if (storeInPlace(old, keyLength, version, deadline, patch, accessStats)) {
+            if (tryStoreInPlace(old, keyLength, version, deadline, patch, accessStats)) {
                 return track(hash, old);
             }
         }
@@ -200,13 +200,14 @@ public final class KeySpace {
      * Removes all keys by detaching them. Open images continue to read them; afterwards they are freed incrementally.
      */
     public void clear() {
-        List<SlabAllocator> slabs = List.of(entrySlab.takeAll(), segmentSlab.takeAll(), deadlineSlab.takeAll());
-        LazyFreedKeySpace old = new LazyFreedKeySpace(table.frozenView(), largeValues, slabs, pages, treeCount);
+        List<SlabAllocator> slabs = List.of(entrySlab.detachAll(), segmentSlab.detachAll(), deadlineSlab.detachAll());
+        LazyFreedKeySpace old =
+                new LazyFreedKeySpace(table.frozenView(), largeValues, slabs, pages, treeCollectionCount);
         images.detachAll(old, usedBytes.get());
         flushedKeySpaces.add(old);
         deadlines.clearWithoutFreeing();
         fieldDeadlines.clearWithoutFreeing();
-        treeCount = 0;
+        treeCollectionCount = 0;
         table.reset();
         keyCount.reset();
         expiringKeyCount.reset();
@@ -219,10 +220,10 @@ public final class KeySpace {
      * location of entries changes, not the state. Returns true if there is more to do.
      */
     public boolean reclaimMemory() {
-        boolean more = freeDetached();
-        more |= largeValues.freeUnused(LARGE_VALUES_PER_RECLAIM);
+        boolean more = freeFlushedSlice();
+        more |= largeValues.freeUnreferenced(LARGE_VALUES_PER_RECLAIM);
         more |= pages.reclaimMemory();
-        more |= collections != null && collections.reclaimMemory();
+        more |= collectionExecutor != null && collectionExecutor.reclaimMemory();
         more |= entrySlab.defragment(this::relocate);
         more |= images.isEmpty() && table.mergeSparse();
         more |= table.defragment();
@@ -230,7 +231,7 @@ public final class KeySpace {
     }
 
     /** Frees a slice of the flushed content. Returns true if more can be freed at once. */
-    private boolean freeDetached() {
+    private boolean freeFlushedSlice() {
         for (int i = flushedKeySpaces.size(); i > 0; i--) {
             LazyFreedKeySpace oldest = flushedKeySpaces.remove();
             if (oldest.hasReaders()) {
@@ -287,7 +288,7 @@ public final class KeySpace {
      * Overwrites an entry in its current block. Returns false, without a change, if the value needs another block or
      * must not be overwritten.
      */
-    private boolean storeInPlace(
+    private boolean tryStoreInPlace(
             long entry, int keyLength, long version, long deadline, ValuePatch patch, int accessStats) {
         int valueLength = patch.totalLength();
         boolean large = KeyValueEntry.isLarge(entry);
@@ -300,21 +301,22 @@ public final class KeySpace {
             return true;
         }
         if (large) {
-            long value = KeyValueEntry.pieces(entry);
+            long value = KeyValueEntry.largeValueAddress(entry);
             if (patch.base == 0 || !largeValues.isUnshared(value)) {
                 return false;
             }
             if (valueLength > patch.baseLength()) {
                 value = largeValues.extend(value, valueLength);
-                KeyValueEntry.setPieces(entry, value);
+                KeyValueEntry.setLargeValueAddress(entry, value);
             }
-            fillGap(value, patch);
+            zeroGap(value, patch);
             LargeValueAllocator.write(value, patch.offset, patch.length, patch.source);
         } else {
             // Compare the lengths first, because the block size is in the page header, which is seldom in the CPU
             // cache.
             if (valueLength != KeyValueEntry.valueLength(entry)
-                    && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, hasDeadline, valueLength))) {
+                    && !SlabAllocator.hasSameSizeClass(
+                            entry, KeyValueEntry.blockBytes(keyLength, hasDeadline, valueLength))) {
                 return false;
             }
             long value = KeyValueEntry.value(entry);
@@ -351,8 +353,11 @@ public final class KeySpace {
         RawMemory.copy(key, KeyValueEntry.key(entry), keyLength);
         if (large) {
             boolean reusesLargeValue = patch.keepsLarge();
-            KeyValueEntry.setPieces(
-                    entry, reusesLargeValue ? KeyValueEntry.pieces(patch.base) : buildPieces(valueLength, patch));
+            KeyValueEntry.setLargeValueAddress(
+                    entry,
+                    reusesLargeValue
+                            ? KeyValueEntry.largeValueAddress(patch.base)
+                            : buildLargeValue(valueLength, patch));
             return entry;
         }
         long value = KeyValueEntry.value(entry);
@@ -368,23 +373,23 @@ public final class KeySpace {
     }
 
     /** Allocates a large value, which is stored in 64 KiB pieces outside its entry, and fills it from the patch. */
-    private long buildPieces(int valueLength, ValuePatch patch) {
+    private long buildLargeValue(int valueLength, ValuePatch patch) {
         long value = largeValues.create(valueLength);
         int baseLength = patch.baseLength();
         if (baseLength > 0) {
             if (KeyValueEntry.isLarge(patch.base)) {
-                LargeValueAllocator.copyBetween(KeyValueEntry.pieces(patch.base), value, baseLength);
+                LargeValueAllocator.copyPrefix(KeyValueEntry.largeValueAddress(patch.base), value, baseLength);
             } else {
                 LargeValueAllocator.write(value, 0, baseLength, KeyValueEntry.value(patch.base));
             }
         }
-        fillGap(value, patch);
+        zeroGap(value, patch);
         LargeValueAllocator.write(value, patch.offset, patch.length, patch.source);
         return value;
     }
 
     /** Zeroes the bytes between the end of the old value and the patch's offset, as SETRANGE requires. */
-    private static void fillGap(long value, ValuePatch patch) {
+    private static void zeroGap(long value, ValuePatch patch) {
         int baseLength = patch.baseLength();
         if (patch.offset > baseLength) {
             LargeValueAllocator.zero(value, baseLength, patch.offset - baseLength);
@@ -404,28 +409,28 @@ public final class KeySpace {
             expiringBytes.add(KeyValueEntry.bytes(entry));
             deadlines.insert(KeyValueEntry.deadline(entry), KeyValueEntry.version(entry), hash);
         }
-        if (KeyValueEntry.has(entry, KeyValueEntry.TREES | KeyValueEntry.TIMED)) {
+        if (KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES | KeyValueEntry.HAS_FIELD_TTLS)) {
             trackCollection(hash, entry);
         }
         return entry;
     }
 
-    /** Counts a B-tree collection (flag TREES), and indexes a hash with field TTLs (flag TIMED). */
+    /** Counts a B-tree collection, and indexes a hash with field TTLs. */
     private void trackCollection(long hash, long entry) {
-        treeCount += KeyValueEntry.has(entry, KeyValueEntry.TREES) ? 1 : 0;
-        if (KeyValueEntry.has(entry, KeyValueEntry.TIMED)) {
+        treeCollectionCount += KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES) ? 1 : 0;
+        if (KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.HAS_FIELD_TTLS)) {
             fieldDeadlines.insert(KeyValueEntry.firstFieldDeadline(entry), KeyValueEntry.version(entry), hash);
         }
     }
 
     private void untrackCollection(long entry, boolean keepsTrees) {
-        if (KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
-            treeCount--;
+        if (KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES)) {
+            treeCollectionCount--;
             if (!keepsTrees) {
                 pages.releaseTrees(entry);
             }
         }
-        if (KeyValueEntry.has(entry, KeyValueEntry.TIMED)
+        if (KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.HAS_FIELD_TTLS)
                 && !fieldDeadlines.remove(KeyValueEntry.firstFieldDeadline(entry), KeyValueEntry.version(entry))) {
             throw new IllegalStateException("a hash with deadlines is not among the deadlines");
         }
@@ -433,7 +438,7 @@ public final class KeySpace {
 
     /** Removes an entry from the counters and the deadline indexes. Releases its trees unless they are kept. */
     private void untrack(long entry, boolean keepsTrees) {
-        if (KeyValueEntry.has(entry, KeyValueEntry.TREES | KeyValueEntry.TIMED)) {
+        if (KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES | KeyValueEntry.HAS_FIELD_TTLS)) {
             untrackCollection(entry, keepsTrees);
         }
         keyCount.add(-1);
@@ -449,7 +454,7 @@ public final class KeySpace {
 
     private void free(long entry) {
         if (KeyValueEntry.isLarge(entry)) {
-            largeValues.disown(KeyValueEntry.pieces(entry));
+            largeValues.disown(KeyValueEntry.largeValueAddress(entry));
         }
         entrySlab.free(entry);
     }

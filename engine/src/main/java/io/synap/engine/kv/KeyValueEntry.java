@@ -43,7 +43,7 @@ public final class KeyValueEntry {
     private static final int HEADER_BYTES = 16;
 
     /** The size of the header before the value, for an entry without key and deadline. */
-    public static final int BARE_HEAD_BYTES = HEADER_BYTES;
+    public static final int KEYLESS_HEADER_BYTES = HEADER_BYTES;
 
     /**
      * Encoding flag of a collection stored in B-trees. Its value is the trees' logical bytes (i64), followed by their
@@ -54,12 +54,12 @@ public final class KeyValueEntry {
      * Encoding flag of a hash with field deadlines. Its value ends with a trailer of two i64s: the earliest deadline,
      * and the time at which all fields have expired, which may be Long.MAX_VALUE.
      */
-    public static final int TIMED = 1 << 6;
+    public static final int HAS_FIELD_TTLS = 1 << 6;
     /** Encoding flag of a small set that has only ever contained integers. */
     public static final int INTEGERS = 1 << 7;
 
-    /** The size of the trailer of a {@link #TIMED} value. */
-    public static final int TIMED_BYTES = 2 * Long.BYTES;
+    /** The size of the trailer of a {@link #HAS_FIELD_TTLS} value. */
+    public static final int TTL_TRAILER_BYTES = 2 * Long.BYTES;
 
     private static final int HAS_DEADLINE = 1;
     static final int LARGE = 2;
@@ -99,21 +99,21 @@ public final class KeyValueEntry {
         return type.code() << TYPE_SHIFT;
     }
 
-    /** Whether the entry has any of these flags, such as {@link #TREES}, {@link #TIMED} or {@link #INTEGERS}. */
-    public static boolean has(long entry, int encodingFlags) {
+    /** Whether the entry has any of these flags, such as {@link #TREES}, {@link #HAS_FIELD_TTLS} or {@link #INTEGERS}. */
+    public static boolean hasAnyFlag(long entry, int encodingFlags) {
         return (flags(entry) & encodingFlags) != 0;
     }
 
-    /** The earliest field deadline. The entry must have the {@link #TIMED} flag. */
+    /** The earliest field deadline. The entry must have the {@link #HAS_FIELD_TTLS} flag. */
     public static long firstFieldDeadline(long entry) {
-        return RawMemory.getLong(value(entry) + valueLength(entry) - TIMED_BYTES);
+        return RawMemory.getLong(value(entry) + valueLength(entry) - TTL_TRAILER_BYTES);
     }
 
-    /** Writes the trailer of a {@link #TIMED} value, and returns its length. */
+    /** Writes the trailer of a {@link #HAS_FIELD_TTLS} value, and returns its length. */
     public static int putDeadlineTrailer(long target, long firstDeadline, long lastDeadline) {
         RawMemory.putLong(target, firstDeadline);
         RawMemory.putLong(target + Long.BYTES, lastDeadline);
-        return TIMED_BYTES;
+        return TTL_TRAILER_BYTES;
     }
 
     public static int valueLength(long entry) {
@@ -137,7 +137,7 @@ public final class KeyValueEntry {
 
     /** Whether it is a string that is not large. */
     public static boolean isSmallString(long entry) {
-        return !has(entry, LARGE | TYPE_MASK);
+        return !hasAnyFlag(entry, LARGE | TYPE_MASK);
     }
 
     /** The address of the value; only if it is not large. */
@@ -148,23 +148,24 @@ public final class KeyValueEntry {
     /** Copies a part of the value, large or not. */
     public static void copyValue(long entry, int from, int length, long target) {
         if (isLarge(entry)) {
-            LargeValueAllocator.copy(pieces(entry), from, length, target);
+            LargeValueAllocator.copy(largeValueAddress(entry), from, length, target);
         } else {
             RawMemory.copy(value(entry) + from, target, length);
         }
     }
 
     /** Whether its value has exactly these bytes. */
-    public static boolean hasValue(long entry, long bytes, int length) {
+    public static boolean valueEquals(long entry, long bytes, int length) {
         if (valueLength(entry) != length) {
             return false;
         }
         if (!isLarge(entry)) {
-            return RawMemory.same(value(entry), bytes, length);
+            return RawMemory.contentEquals(value(entry), bytes, length);
         }
         for (int offset = 0; offset < length; offset += LargeValueAllocator.CHUNK_BYTES) {
             int chunkBytes = Math.min(length - offset, LargeValueAllocator.CHUNK_BYTES);
-            if (!RawMemory.same(LargeValueAllocator.address(pieces(entry), offset), bytes + offset, chunkBytes)) {
+            if (!RawMemory.contentEquals(
+                    LargeValueAllocator.address(largeValueAddress(entry), offset), bytes + offset, chunkBytes)) {
                 return false;
             }
         }
@@ -177,12 +178,12 @@ public final class KeyValueEntry {
      */
     public static long bytes(long entry) {
         long bytes = bytes(keyLength(entry), hasDeadline(entry), valueLength(entry));
-        return has(entry, TREES | TIMED) ? bytes + collectionBytes(entry) : bytes;
+        return hasAnyFlag(entry, TREES | HAS_FIELD_TTLS) ? bytes + collectionBytes(entry) : bytes;
     }
 
     private static long collectionBytes(long entry) {
-        return (has(entry, TREES) ? RawMemory.getLong(value(entry)) : 0)
-                + (has(entry, TIMED) ? DEADLINE_INDEX_BYTES : 0);
+        return (hasAnyFlag(entry, TREES) ? RawMemory.getLong(value(entry)) : 0)
+                + (hasAnyFlag(entry, HAS_FIELD_TTLS) ? DEADLINE_INDEX_BYTES : 0);
     }
 
     /** The logical size of an entry with a key and a value of these lengths. */
@@ -196,14 +197,14 @@ public final class KeyValueEntry {
 
     /** The access frequency, from 0 to 255 on a logarithmic scale; only with {@link LruLfuMode#LFU}. */
     public static int accessFrequency(long entry) {
-        return LruLfuClock.counter(access(entry));
+        return LruLfuClock.counter(accessStats(entry));
     }
 
     /**
      * The time since the last access or, with {@link LruLfuMode#NONE}, since the last write. Meaningless in LFU mode.
      */
     public static long idleMillis(long entry, long now) {
-        return LruLfuClock.idleMillis(access(entry), now);
+        return LruLfuClock.idleMillis(accessStats(entry), now);
     }
 
     public static boolean hasDeadline(long entry) {
@@ -212,34 +213,34 @@ public final class KeyValueEntry {
 
     /** Whether the key has expired, or all fields of its hash have. */
     public static boolean isExpired(long entry, long now) {
-        return has(entry, HAS_DEADLINE | TIMED)
+        return hasAnyFlag(entry, HAS_DEADLINE | HAS_FIELD_TTLS)
                 && ((hasDeadline(entry) && RawMemory.getLong(entry + HEADER_BYTES) <= now)
-                        || (has(entry, TIMED) && lastFieldDeadline(entry) <= now));
+                        || (hasAnyFlag(entry, HAS_FIELD_TTLS) && lastFieldDeadline(entry) <= now));
     }
 
     private static long lastFieldDeadline(long entry) {
         return RawMemory.getLong(value(entry) + valueLength(entry) - Long.BYTES);
     }
 
-    static boolean hasKey(long entry, long key, int keyLength) {
-        return keyLength(entry) == keyLength && RawMemory.same(key(entry), key, keyLength);
+    static boolean keyEquals(long entry, long key, int keyLength) {
+        return keyLength(entry) == keyLength && RawMemory.contentEquals(key(entry), key, keyLength);
     }
 
     /** Returns the 24 bits of LRU or LFU statistics, which share an int with the flags. */
-    public static int access(long entry) {
+    public static int accessStats(long entry) {
         return RawMemory.getInt(entry + FLAGS_OFFSET) >>> 8;
     }
 
-    public static void setAccess(long entry, int access) {
+    public static void setAccessStats(long entry, int access) {
         RawMemory.putInt(entry + FLAGS_OFFSET, flags(entry) | access << 8);
     }
 
     /** The address of a large value's pieces. */
-    public static long pieces(long entry) {
+    public static long largeValueAddress(long entry) {
         return RawMemory.getLong(value(entry));
     }
 
-    static void setPieces(long entry, long pieces) {
+    static void setLargeValueAddress(long entry, long pieces) {
         RawMemory.putLong(value(entry), pieces);
     }
 
@@ -250,9 +251,9 @@ public final class KeyValueEntry {
 
     /**
      * Writes the header of an entry without a key, for a value that is in no table; returns the address for the value,
-     * {@link #BARE_HEAD_BYTES} after the start.
+     * {@link #KEYLESS_HEADER_BYTES} after the start.
      */
-    public static long putBare(long target, long version, int valueLength) {
+    public static long putKeylessHeader(long target, long version, int valueLength) {
         putHeader(
                 target,
                 version,
@@ -282,11 +283,11 @@ public final class KeyValueEntry {
         digest = KeyHash.mix(digest, version(entry));
         digest = KeyHash.mix(digest, deadline(entry));
         digest = isString(entry) ? digest : KeyHash.mix(digest, encodingFlags(entry));
-        if (has(entry, TREES)) {
+        if (hasAnyFlag(entry, TREES)) {
             return CollectionCursor.digest(entry, digest, range);
         }
         return isLarge(entry)
-                ? LargeValueAllocator.digest(pieces(entry), digest, range)
+                ? LargeValueAllocator.digest(largeValueAddress(entry), digest, range)
                 : KeyHash.mix(digest, KeyHash.hash(value(entry), valueLength(entry), 0));
     }
 

@@ -39,7 +39,7 @@ public final class LazyFreedKeySpace {
         this.table = table;
         this.largeValues = largeValues;
         this.slabs = slabs;
-        this.largeValueHead = largeValues.takeOwned();
+        this.largeValueHead = largeValues.detachOwnedValues();
     }
 
     /** Keeps the content unchanged until {@link #release}. */
@@ -74,7 +74,7 @@ public final class LazyFreedKeySpace {
     private void releaseTrees(long segment) {
         for (int index = 0; index < HashTableSegment.SLOTS; index++) {
             long slot = HashTableSegment.slot(segment, index);
-            if (slot != 0 && KeyValueEntry.has(HashTableSegment.entry(slot), KeyValueEntry.TREES)) {
+            if (slot != 0 && KeyValueEntry.hasAnyFlag(HashTableSegment.entry(slot), KeyValueEntry.TREES)) {
                 treePages.releaseTrees(HashTableSegment.entry(slot));
                 treeCount--;
             }

@@ -62,7 +62,7 @@ public final class LruLfuClock {
 
     /** An entry's eviction score: the higher, the sooner it is evicted. */
     public long coldness(long entry, long now) {
-        int access = KeyValueEntry.access(entry);
+        int access = KeyValueEntry.accessStats(entry);
         return mode == LruLfuMode.LFU ? COUNTER_MAX - decayedCounter(access, now) : idleMillis(access, now);
     }
 

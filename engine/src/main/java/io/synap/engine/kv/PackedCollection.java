@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A small collection, stored contiguously like a Redis listpack. Its entry's value is a u16 count, followed by the
- * {@link CollectionElement}s in order. For a hash with field TTLs ({@link KeyValueEntry#TIMED}), the earliest and
+ * {@link CollectionElement}s in order. For a hash with field TTLs ({@link KeyValueEntry#HAS_FIELD_TTLS}), the earliest and
  * latest field deadlines follow. Changes are made in a scratch copy.
  *
  * <p>This object is also a cursor: {@code seek} and {@code find} load the inherited field {@code item}, and {@code put}
@@ -21,7 +21,7 @@ final class PackedCollection extends EncodedCollection {
     private static final int MEMBERS_MAX = 128;
 
     private static final int COUNT_BYTES = 2;
-    private static final int BYTES_MAX = KeyValueEntry.INLINE_VALUE_BYTES_MAX - KeyValueEntry.TIMED_BYTES;
+    private static final int BYTES_MAX = KeyValueEntry.INLINE_VALUE_BYTES_MAX - KeyValueEntry.TTL_TRAILER_BYTES;
 
     private long address;
     /** The encoded length, including the count but not the deadline trailer. */
@@ -42,10 +42,10 @@ final class PackedCollection extends EncodedCollection {
 
     PackedCollection open(long entry) {
         create(KeyValueEntry.type(entry));
-        isIntegerSet = KeyValueEntry.has(entry, KeyValueEntry.INTEGERS);
-        mayHaveDeadlines = KeyValueEntry.has(entry, KeyValueEntry.TIMED);
+        isIntegerSet = KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.INTEGERS);
+        mayHaveDeadlines = KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.HAS_FIELD_TTLS);
         address = KeyValueEntry.value(entry);
-        length = KeyValueEntry.valueLength(entry) - (mayHaveDeadlines ? KeyValueEntry.TIMED_BYTES : 0);
+        length = KeyValueEntry.valueLength(entry) - (mayHaveDeadlines ? KeyValueEntry.TTL_TRAILER_BYTES : 0);
         count = RawMemory.getUnsignedShort(address);
         return this;
     }
@@ -103,7 +103,7 @@ final class PackedCollection extends EncodedCollection {
         }
         int encodingFlags = KeyValueEntry.encodingFlags(type)
                 | (isIntegerSet ? KeyValueEntry.INTEGERS : 0)
-                | (hasDeadlines ? KeyValueEntry.TIMED : 0);
+                | (hasDeadlines ? KeyValueEntry.HAS_FIELD_TTLS : 0);
         return patch.collection(
                 encodingFlags,
                 address,

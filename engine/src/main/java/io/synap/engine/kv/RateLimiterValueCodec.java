@@ -24,7 +24,7 @@ final class RateLimiterValueCodec {
         }
         long value = KeyValueEntry.value(entry);
         long digits = value + PREFIX.length;
-        boolean isLimiter = RawMemory.same(value, PREFIX.length, PREFIX) && RespText.isLong(digits, length);
+        boolean isLimiter = RawMemory.contentEquals(value, PREFIX.length, PREFIX) && RespText.isLong(digits, length);
         return isLimiter ? Math.max(-1, RespText.toLong(digits, length)) : -1;
     }
 

@@ -109,11 +109,11 @@ public final class ShardKeyScanner {
     }
 
     /** A random entry that is not expired, or 0 if none is found after a limited search. */
-    public long random(long randomBits, long time) {
-        return random(randomBits, 0, time);
+    public long randomEntry(long randomBits, long time) {
+        return randomEntry(randomBits, 0, time);
     }
 
-    private long random(long randomBits, long excludedEntry, long time) {
+    private long randomEntry(long randomBits, long excludedEntry, long time) {
         if (keys.keyCount.get() == 0) {
             return 0;
         }
@@ -140,7 +140,7 @@ public final class ShardKeyScanner {
         return switch (policy) {
             case NOEVICTION -> 0;
             case ALLKEYS_LRU, ALLKEYS_LFU -> sampleColdest(randomBits, excludedEntry, time);
-            case ALLKEYS_RANDOM -> random(randomBits, excludedEntry, time);
+            case ALLKEYS_RANDOM -> randomEntry(randomBits, excludedEntry, time);
             case VOLATILE_TTL -> firstToExpire(excludedEntry);
             case VOLATILE_LRU, VOLATILE_LFU -> sampleColdestExpiring(SAMPLES, randomBits, excludedEntry, time);
             case VOLATILE_RANDOM -> sampleColdestExpiring(1, randomBits, excludedEntry, time);
@@ -192,7 +192,7 @@ public final class ShardKeyScanner {
                 }
             }
         }
-        return coldest != 0 ? coldest : random(randomBits, excludedEntry, time);
+        return coldest != 0 ? coldest : randomEntry(randomBits, excludedEntry, time);
     }
 
     private long firstToExpire(long excludedEntry) {

@@ -45,6 +45,6 @@ final class SipHash {
 
     private static long lastWord(long address, int length) {
         int rest = length & 7;
-        return RawMemory.getBytes(address + length - rest, rest) | (long) length << 56;
+        return RawMemory.getPartialLong(address + length - rest, rest) | (long) length << 56;
     }
 }

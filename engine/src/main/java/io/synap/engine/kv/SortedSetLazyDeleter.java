@@ -73,12 +73,12 @@ final class SortedSetLazyDeleter {
 
     /** Returns true if the range is done. */
     private boolean remove(Range range, long limit) {
-        long name = key.ensure(range.key.length, 0);
+        long name = key.ensureCapacity(range.key.length, 0);
         RawMemory.copy(range.key, 0, name, range.key.length);
         long slot = keys.table.slotOf(keys.table.hashOf(name, range.key.length), name, range.key.length);
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
         if (entry != 0
-                && KeyValueEntry.has(entry, KeyValueEntry.TREES)
+                && KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES)
                 && KeyValueEntry.type(entry) == ValueType.SORTED_SET) {
             set.open(entry);
             rangeCursor.root = range.root;
@@ -88,7 +88,7 @@ final class SortedSetLazyDeleter {
                 rangeCursor.read(item);
                 set.removeLeftover(item);
             }
-            var _ = set.putRoots(KeyValueEntry.value(entry));
+            var _ = set.putSizeAndRoots(KeyValueEntry.value(entry));
             editor.removeRange(rangeCursor, range.from, processed);
             range.root = rangeCursor.root;
             range.count -= processed;

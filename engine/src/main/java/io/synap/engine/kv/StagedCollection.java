@@ -42,13 +42,13 @@ public final class StagedCollection implements AutoCloseable {
         if (trees.type == ValueType.LIST) {
             trees.putAt(trees.count(), item, /* replaces= */ false);
         } else if (!trees.find(item)) {
-            trees.put(item, /* found= */ false);
+            trees.put(item, /* memberExists= */ false);
         }
     }
 
     /** The logical bytes of the trees. */
     public long bytes() {
-        return BTreePage.weight(trees.members.root) + BTreePage.weight(trees.order.root);
+        return BTreePage.weight(trees.memberTree.root) + BTreePage.weight(trees.orderTree.root);
     }
 
     /**
@@ -56,11 +56,11 @@ public final class StagedCollection implements AutoCloseable {
      * key, and it must contain the staged items in the same order.
      */
     public void offerTo(Runnable write) {
-        executor.offered = this;
+        executor.prebuiltCollection = this;
         try {
             write.run();
         } finally {
-            executor.offered = null;
+            executor.prebuiltCollection = null;
         }
     }
 
@@ -79,8 +79,8 @@ public final class StagedCollection implements AutoCloseable {
     /** Releases the trees; from any thread. A key that has adopted them keeps them. */
     @Override
     public void close() {
-        pages.releaseLater(trees.members.root);
-        pages.releaseLater(trees.order.root);
+        pages.releaseLater(trees.memberTree.root);
+        pages.releaseLater(trees.orderTree.root);
         var _ = trees.open(trees.type, 0, 0);
     }
 }

@@ -77,7 +77,7 @@ public final class LargeValueAllocator {
         int lastChunk = chunkCount(oldLength) - 1;
         int chunks = chunkCount(length);
         reclaimBeforeAllocation(chunks - lastChunk);
-        long extended = hasCapacity(value, chunks) ? value : enlargeTable(value, chunks);
+        long extended = tableHasCapacity(value, chunks) ? value : enlargeTable(value, chunks);
         int tailBytes = chunkBytes(oldLength, lastChunk);
         int extendedTailBytes = chunkBytes(length, lastChunk);
         if (chunkCapacity(tailBytes) != chunkCapacity(extendedTailBytes)) {
@@ -94,13 +94,13 @@ public final class LargeValueAllocator {
 
     /** Drops the reference that the value's entry holds. */
     public void disown(long value) {
-        unlink(value);
+        unlinkOwned(value);
         releaseFromEntry(value);
-        freeUnused(CHUNKS_FREED_PER_CHANGE);
+        freeUnreferenced(CHUNKS_FREED_PER_CHANGE);
     }
 
     /** Detaches all values that belong to entries. Returns the head of their list for {@link #releaseFirst}, or 0. */
-    public long takeOwned() {
+    public long detachOwnedValues() {
         long listHead = ownedHead;
         ownedHead = 0;
         return listHead;
@@ -126,12 +126,12 @@ public final class LargeValueAllocator {
 
     /** Adds a reference. Like all methods, it identifies the value by the address of its header. */
     public void retain(long value) {
-        var _ = RawMemory.addLong(value, 1);
+        var _ = RawMemory.addAndGetLong(value, 1);
     }
 
     /** Drops a reference. From any thread. */
     public void release(long value) {
-        if (RawMemory.addLong(value, -1) == 0) {
+        if (RawMemory.addAndGetLong(value, -1) == 0) {
             var _ = pool.retainedBytes.addAndGet(-length(value));
             long next;
             do {
@@ -147,7 +147,7 @@ public final class LargeValueAllocator {
     }
 
     /** Frees at most this many chunks of unreferenced values, and returns whether any remain. */
-    public boolean freeUnused(int chunksMax) {
+    public boolean freeUnreferenced(int chunksMax) {
         int budget = chunksMax;
         while (budget > 0) {
             if (freeingHead == 0) {
@@ -204,7 +204,7 @@ public final class LargeValueAllocator {
     }
 
     /** Copies the start of another value. */
-    public static void copyBetween(long source, long target, int length) {
+    public static void copyPrefix(long source, long target, int length) {
         for (int offset = 0; offset < length; offset += CHUNK_BYTES) {
             RawMemory.copy(address(source, offset), address(target, offset), Math.min(CHUNK_BYTES, length - offset));
         }
@@ -238,7 +238,7 @@ public final class LargeValueAllocator {
 
     /** Frees at least as many chunks as are about to be allocated, so that unreferenced values do not accumulate. */
     private void reclaimBeforeAllocation(int chunks) {
-        var _ = freeUnused(Math.max(CHUNKS_FREED_PER_CHANGE, chunks));
+        var _ = freeUnreferenced(Math.max(CHUNKS_FREED_PER_CHANGE, chunks));
     }
 
     /**
@@ -258,13 +258,13 @@ public final class LargeValueAllocator {
     private long enlargeTable(long value, int chunks) {
         long larger = allocateDescriptor(chunks);
         RawMemory.copy(chunkSlot(value, 0), chunkSlot(larger, 0), 8L * RawMemory.getInt(value + CHUNK_COUNT_OFFSET));
-        unlink(value);
+        unlinkOwned(value);
         slab.free(value);
         return larger;
     }
 
     /** Whether the value's chunk table has the size for this many chunks. */
-    private static boolean hasCapacity(long value, int chunks) {
+    private static boolean tableHasCapacity(long value, int chunks) {
         int currentChunks = RawMemory.getInt(value + CHUNK_COUNT_OFFSET);
         return chunks == currentChunks || hasSeparateTablePage(currentChunks);
     }
@@ -329,7 +329,7 @@ public final class LargeValueAllocator {
         ownedHead = value;
     }
 
-    private void unlink(long value) {
+    private void unlinkOwned(long value) {
         long next = RawMemory.getLong(value + NEXT_OWNED_OFFSET);
         long previous = RawMemory.getLong(value + PREVIOUS_OWNED_OFFSET);
         if (next != 0) {

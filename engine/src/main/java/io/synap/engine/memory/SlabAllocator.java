@@ -90,7 +90,7 @@ public final class SlabAllocator {
         int sizeClass = SizeClasses.classOf(bytes);
         long page = listHeads[OPEN + sizeClass];
         if (page == 0) {
-            page = openPage(sizeClass);
+            page = reuseOrAddPage(sizeClass);
         }
         long block = RawMemory.getLong(page + FREE_LIST_OFFSET);
         if (block != 0) {
@@ -129,7 +129,7 @@ public final class SlabAllocator {
     }
 
     /** Whether a block for this many bytes would have the same size as this used block. */
-    public static boolean fits(long block, int bytes) {
+    public static boolean hasSameSizeClass(long block, int bytes) {
         return SizeClasses.classOf(bytes) == RawMemory.getInt(block & -PagePool.PAGE_BYTES);
     }
 
@@ -167,7 +167,7 @@ public final class SlabAllocator {
     }
 
     /** Moves all blocks to a separate slab, where they are freed later; this slab is empty then. */
-    public SlabAllocator takeAll() {
+    public SlabAllocator detachAll() {
         SlabAllocator taken = new SlabAllocator(pool);
         taken.listHeads = listHeads;
         taken.pageCountByClass = pageCountByClass;
@@ -199,7 +199,7 @@ public final class SlabAllocator {
         for (int sizeClass = 0; sizeClass < SizeClasses.COUNT; sizeClass++) {
             int sparse = sparsePageCountByClass[sizeClass];
             if (sparse > 1 && sparse * SPARSE_ONE_IN >= pageCountByClass[sizeClass]) {
-                evacuatingPage = emptiest(listHeads[SPARSE + sizeClass]);
+                evacuatingPage = sampleEmptiestPage(listHeads[SPARSE + sizeClass]);
                 evacuationOffset = SizeClasses.HEADER_BYTES;
                 moveToList(evacuatingPage, EVACUATING + sizeClass);
                 return;
@@ -207,7 +207,7 @@ public final class SlabAllocator {
         }
     }
 
-    private static long emptiest(long first) {
+    private static long sampleEmptiestPage(long first) {
         long emptiest = first;
         long page = first;
         for (int i = 0; i < SPARSE_COMPARED_MAX && page != 0; i++) {
@@ -220,7 +220,7 @@ public final class SlabAllocator {
     }
 
     /** Returns a sparse page, or else a new one. */
-    private long openPage(int sizeClass) {
+    private long reuseOrAddPage(int sizeClass) {
         long page = listHeads[SPARSE + sizeClass];
         if (page == 0) {
             return addPage(sizeClass);

@@ -62,7 +62,7 @@ final class DeadLetterRedrive {
     private DeadLetterRedrive(int number, OperationBodyReader body) {
         this.number = number;
         reasonAndFlags = body.getByte();
-        errorFilter = body.array();
+        errorFilter = body.getByteArray();
         deadLetteredFromMillis = body.getLong();
         deadLetteredBeforeMillis = body.getLong();
         remaining = body.getLong();
@@ -74,7 +74,7 @@ final class DeadLetterRedrive {
             int number, int reasonAndFlags, long endLetterNumber, long now, OperationBodyReader body) {
         this.number = number;
         this.reasonAndFlags = reasonAndFlags;
-        errorFilter = body.array();
+        errorFilter = body.getByteArray();
         deadLetteredFromMillis = body.getLong();
         deadLetteredBeforeMillis = body.getLong();
         long limit = body.getLong();
@@ -186,7 +186,7 @@ final class DeadLetterRedrive {
     boolean matches(long message) {
         long deadLetteredMillis = QueueMessageBlock.lastDeadLetteredMillis(message);
         int reason = reasonAndFlags & ~QueueOperationCodec.REDRIVES_WITHOUT_TTL;
-        return (reason == 0 || DeliveryHistory.reason(QueueMessageBlock.historyAt(message)) == reason)
+        return (reason == 0 || DeliveryHistory.reason(QueueMessageBlock.historyAddress(message)) == reason)
                 && deadLetteredMillis >= deadLetteredFromMillis
                 && (deadLetteredBeforeMillis == 0 || deadLetteredMillis < deadLetteredBeforeMillis)
                 && containsErrorFilter(
@@ -195,7 +195,7 @@ final class DeadLetterRedrive {
 
     private boolean containsErrorFilter(long text, int length) {
         for (int at = 0; at + errorFilter.length <= length; at++) {
-            if (RawMemory.same(text + at, errorFilter.length, errorFilter)) {
+            if (RawMemory.contentEquals(text + at, errorFilter.length, errorFilter)) {
                 return true;
             }
         }

@@ -47,7 +47,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     private final QueueByteCounter byteCounter;
 
     private final PagedIndex records;
-    /** The records, keyed by (hash of the deduplication id, {@link #newestFirst} of the record number). */
+    /** The records, keyed by (hash of the deduplication id, {@link #newestFirstKey} of the record number). */
     private final OrderedIndex byHash;
     /** The records, keyed by (expiry time, record number). */
     private final OrderedIndex byExpiry;
@@ -57,7 +57,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
      * A record with a lower message id is valid only if its message still exists or is {@link #DEQUEUED}; the other
      * messages were purged.
      */
-    private long purgedBelow;
+    private long purgedBelowId;
 
     DeduplicationIndex(QueueMemory memory, byte[] queueName) {
         this.memory = memory;
@@ -72,13 +72,13 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
      * Returns the id of the message that was published with this deduplication id, or 0 if there is no valid record.
      * Only the newest record for an id can be valid, because it was added only when no earlier record was valid.
      */
-    long find(Queue queue, long id, int length, long now) {
+    long findMessageId(Queue queue, long id, int length, long now) {
         long hash = KeyHash.hash(id, length, memory.hashSeed);
         long from = Long.MIN_VALUE;
         while (byHash.seek(hash, from, indexItem) && indexItem.major == hash) {
             from = indexItem.minor + 1;
-            long block = records.get(newestFirst(indexItem.minor));
-            if (idLength(block) == length && RawMemory.same(block + HEADER_BYTES, id, length)) {
+            long block = records.get(newestFirstKey(indexItem.minor));
+            if (idLength(block) == length && RawMemory.contentEquals(block + HEADER_BYTES, id, length)) {
                 return expiryMillis(block) > now && isValid(queue, block) ? messageId(block) : 0;
             }
         }
@@ -88,7 +88,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     private boolean isValid(Queue queue, long block) {
         long flag = RawMemory.getLong(block + MESSAGE_ID_OFFSET) & (DEQUEUED | INVALIDATED);
         return flag == DEQUEUED
-                || (flag == 0 && (messageId(block) >= purgedBelow || queue.find(messageId(block)) != 0));
+                || (flag == 0 && (messageId(block) >= purgedBelowId || queue.find(messageId(block)) != 0));
     }
 
     /** Records that a message has left the queue other than by a purge. */
@@ -103,11 +103,11 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     /** Records that all messages with lower ids were purged, so that their deduplication ids can be reused. */
     void onPurged(long below) {
-        purgedBelow = below;
+        purgedBelowId = below;
     }
 
-    long purgedBelow() {
-        return purgedBelow;
+    long purgedBelowId() {
+        return purgedBelowId;
     }
 
     /** Sets a flag in a message's record. Uses binary search, because record numbers increase with message ids. */
@@ -161,7 +161,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         long number = byExpiry.firstMinor();
         long block = records.get(number);
         byteCounter.remove(byExpiry, expiryMillis(block), number);
-        byteCounter.remove(byHash, hash(block), newestFirst(number));
+        byteCounter.remove(byHash, hash(block), newestFirstKey(number));
         byteCounter.remove(records, number);
         byteCounter.add(-bytes(block));
         memory.nodes.free(block);
@@ -191,10 +191,10 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     }
 
     long digest(long state, ShardDigestRange range) {
-        long digest = KeyHash.mix(state, purgedBelow);
-        for (long number = range.next(0, records::ceiling);
+        long digest = KeyHash.mix(state, purgedBelowId);
+        for (long number = range.firstItemAtOrAfter(0, records::ceiling);
                 number >= 0;
-                number = range.next(number + 1, records::ceiling)) {
+                number = range.firstItemAtOrAfter(number + 1, records::ceiling)) {
             long block = records.get(number);
             digest = KeyHash.mix(digest, number);
             digest = KeyHash.mix(digest, KeyHash.hash(block, HEADER_BYTES + idLength(block), 0));
@@ -266,14 +266,14 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     private void addToIndexes(long number, long block) {
         byteCounter.insert(byExpiry, expiryMillis(block), number, 0);
-        byteCounter.insert(byHash, hash(block), newestFirst(number), 0);
+        byteCounter.insert(byHash, hash(block), newestFirstKey(number), 0);
     }
 
     /**
      * Maps a record number to its sort key in {@link #byHash}, and back. The complement reverses the order, so that the
      * newest record comes first.
      */
-    private static long newestFirst(long number) {
+    private static long newestFirstKey(long number) {
         return ~number;
     }
 

@@ -45,9 +45,9 @@ final class DeliveryFailureHandler {
         }
         long updated = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, eventOf(delayOrCode, event), error, errorLength, 0, now);
-        queue.backlog.replace(message, updated);
+        queue.backlog.replaceLeasedBlock(message, updated);
         if (delayOrCode == QueueOperationCodec.REQUEUE_AT_TAIL) {
-            queue.backlog.requeueAtTail(updated, queue.nextId - 1, ++queue.requeuedToTail, now);
+            queue.backlog.requeueAtTail(updated, queue.nextId - 1, ++queue.tailRequeueCount, now);
             return;
         }
         long delayMillis = delayOrCode >= 0
@@ -55,7 +55,7 @@ final class DeliveryFailureHandler {
                 : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delayOrCode));
         if (failureKind == DeliveryFailureKind.LOST || delayOrCode == QueueOperationCodec.RELEASE) {
             // A lost or released delivery does not count towards the delivery limit.
-            QueueMessageBlock.uncountDelivery(updated);
+            QueueMessageBlock.decrementDeliveryCount(updated);
         }
         queue.backlog.requeue(updated, delayMillis == 0 ? 0 : now + delayMillis, now);
     }
@@ -76,7 +76,8 @@ final class DeliveryFailureHandler {
     }
 
     private static boolean isLost(long delayOrCode) {
-        return delayOrCode == QueueOperationCodec.LOST || delayOrCode == QueueOperationCodec.LOST_EIGHT_TIMES;
+        return delayOrCode == QueueOperationCodec.SUBSCRIPTION_LOST
+                || delayOrCode == QueueOperationCodec.SUBSCRIPTION_LOST_LEGACY;
     }
 
     /**
@@ -85,8 +86,8 @@ final class DeliveryFailureHandler {
      */
     private static int consecutiveLosses(long message, long delayOrCode) {
         int recorded = DeliveryHistory.countTrailing(
-                QueueMessageBlock.historyAt(message), DeliveryHistoryEventType.SUBSCRIPTION_ENDED);
-        return delayOrCode == QueueOperationCodec.LOST && recorded == DeliveryHistory.EVENTS_MAX
+                QueueMessageBlock.historyAddress(message), DeliveryHistoryEventType.SUBSCRIPTION_ENDED);
+        return delayOrCode == QueueOperationCodec.SUBSCRIPTION_LOST && recorded == DeliveryHistory.EVENTS_MAX
                 ? QueueMessageBlock.deliveriesTotal(message)
                 : recorded;
     }
@@ -117,15 +118,15 @@ final class DeliveryFailureHandler {
             long error,
             int errorLength,
             long now) {
-        if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY)) {
-            queue.redrives.onDeadLetteredAgain(DeliveryHistory.job(QueueMessageBlock.historyAt(message)));
+        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_HISTORY)) {
+            queue.redrives.onDeadLetteredAgain(DeliveryHistory.job(QueueMessageBlock.historyAddress(message)));
         }
         queue.backlog.remove(message, now);
         queue.increment(QueueCounter.DEAD_LETTERED, 1);
         long deadLettersMax = queue.setting(QueueSetting.DEAD_LETTERS_MAX);
         if (deadLettersMax == 0) {
             queue.increment(QueueCounter.DEAD_LETTERS_DROPPED, 1);
-            queue.onMessageRemoved(message);
+            queue.freeRemovedMessage(message);
             return;
         }
         long deadLetter = QueueMessageBlockFactory.withEvent(
@@ -141,7 +142,7 @@ final class DeliveryFailureHandler {
     static void dropOldestDeadLetter(Queue queue) {
         long deadLetter = queue.deadLetters.first();
         queue.deadLetters.remove(deadLetter);
-        queue.onMessageRemoved(deadLetter);
+        queue.freeRemovedMessage(deadLetter);
         queue.increment(QueueCounter.DEAD_LETTERS_DROPPED, 1);
     }
 
@@ -162,10 +163,10 @@ final class DeliveryFailureHandler {
                 /* reason= */ 0,
                 now);
         queue.memory.messages.free(deadLetter);
-        DeliveryHistory.setJob(QueueMessageBlock.historyAt(message), redriveNumber);
+        DeliveryHistory.setJob(QueueMessageBlock.historyAddress(message), redriveNumber);
         QueueMessageBlock.resetDeliveryCount(message);
         if (QueueMessageBlock.ttlDeadline(message) <= now
-                || (withoutTtl && QueueMessageBlock.has(message, QueueMessageBlock.HAS_TTL))) {
+                || (withoutTtl && QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_TTL))) {
             // Remove the TTL on request, or if it has passed, because the message would otherwise expire again at once.
             QueueMessageBlock.setTtlDeadline(message, Long.MAX_VALUE);
         }

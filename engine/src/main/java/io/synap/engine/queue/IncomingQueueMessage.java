@@ -29,14 +29,14 @@ final class IncomingQueueMessage {
         delayMillis = has(QueueOperationCodec.HAS_DELAY) ? body.getLong() : 0;
         ttlMillis = has(QueueOperationCodec.HAS_TTL) ? body.getLong() : 0;
         maxDeliveries = has(QueueOperationCodec.HAS_MAX_DELIVERIES) ? body.getInt() : 0;
-        dedupId = has(QueueOperationCodec.HAS_DEDUP_ID) ? body.bytes() : 0;
-        dedupIdLength = dedupId == 0 ? 0 : body.bytesLength();
-        orderingKey = has(QueueOperationCodec.HAS_ORDERING_KEY) ? body.bytes() : 0;
-        orderingKeyLength = orderingKey == 0 ? 0 : body.bytesLength();
-        headers = has(QueueOperationCodec.HAS_HEADERS) ? body.bytes() : 0;
-        headersLength = headers == 0 ? 0 : body.bytesLength();
-        payload = body.bytes();
-        payloadLength = body.bytesLength();
+        dedupId = has(QueueOperationCodec.HAS_DEDUP_ID) ? body.nextBytesAddress() : 0;
+        dedupIdLength = dedupId == 0 ? 0 : body.lastBytesLength();
+        orderingKey = has(QueueOperationCodec.HAS_ORDERING_KEY) ? body.nextBytesAddress() : 0;
+        orderingKeyLength = orderingKey == 0 ? 0 : body.lastBytesLength();
+        headers = has(QueueOperationCodec.HAS_HEADERS) ? body.nextBytesAddress() : 0;
+        headersLength = headers == 0 ? 0 : body.lastBytesLength();
+        payload = body.nextBytesAddress();
+        payloadLength = body.lastBytesLength();
     }
 
     /** Whether the queue drops messages by {@link QueueOperationCodec#DROPS_BY_ID}. */

@@ -40,7 +40,8 @@ public final class PlannedMessages {
     private @Nullable ErrorCode addDeadLetters(long operation) {
         Set<Long> redriven = new HashSet<>();
         for (int at = 0; at < EncodedOperation.valueLength(operation); at += Long.BYTES) {
-            long id = RawMemory.getLong(EncodedOperation.value(operation) + at) & ~QueueOperationCodec.WITHOUT_TTL;
+            long id =
+                    RawMemory.getLong(EncodedOperation.valueAddress(operation) + at) & ~QueueOperationCodec.WITHOUT_TTL;
             if (queue.deadLetters.find(id) != 0 && redriven.add(id)) {
                 if (queue.isFullWith(count)) {
                     return ErrorCode.QUEUE_FULL;

@@ -5,7 +5,7 @@ import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueSetting;
 
 /**
@@ -61,13 +61,13 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long nextDeadLetterNumber = 1;
     long nextDedupNumber = 1;
     /**
-     * The lower 40 bits count deliveries, and the upper bits count the calls of {@link #skipIds}. To prevent
+     * The lower 40 bits count deliveries, and the upper bits count the calls of {@link #startNextIdEpoch}. To prevent
      * starvation, the count periodically selects a delivery that serves the lowest priority first.
      */
     long deliveryCounter;
 
     /** The total number of messages that were requeued at the tail. */
-    long requeuedToTail;
+    long tailRequeueCount;
 
     final QueueRedriveRegistry redrives = new QueueRedriveRegistry();
 
@@ -108,7 +108,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * Skips message ids and starts the next id epoch, so that ids and receipts that a crash may have lost are not
      * reused. No ids are skipped once half of their range is used.
      */
-    void skipIds() {
+    void startNextIdEpoch() {
         if (nextId + EpochSequenceNumbers.SKIPPED <= QueueMessageBlock.ID_MAX / 2) {
             nextId += EpochSequenceNumbers.SKIPPED;
         }
@@ -117,7 +117,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /**
      * Returns the id epoch, which is part of every delivery number, so that receipts from before a crash do not match
-     * later deliveries. It is 0 until {@link #skipIds} is called, and then cycles from 1 to 2047.
+     * later deliveries. It is 0 until {@link #startNextIdEpoch} is called, and then cycles from 1 to 2047.
      */
     int idEpoch() {
         long skips = deliveryCounter >>> ID_EPOCH_SHIFT;
@@ -178,7 +178,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /** Whether a consumer has messages in flight, or had some recently. The result may differ between replicas. */
-    public boolean knowsConsumer(long consumer, int length) {
+    public boolean hasRecentConsumer(long consumer, int length) {
         return consumers.find(consumer, length) != null;
     }
 
@@ -205,15 +205,15 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * @param cursor the position to continue from: 0, or the result of the last call
      * @return the position for the next call; 0 at the end
      */
-    public long deadLetters(long cursor, int countMax, OperationResultSink sink) {
+    public long scanDeadLetters(long cursor, int countMax, OperationResultSink sink) {
         return deadLetters.read(cursor, countMax, sink);
     }
 
     /**
-     * Like {@link #deadLetters(long, int, OperationResultSink)}, but reads the messages in all other states, in id
+     * Like {@link #scanDeadLetters(long, int, OperationResultSink)}, but reads the messages in all other states, in id
      * order.
      */
-    public long messages(long cursor, int countMax, OperationResultSink sink) {
+    public long scanMessages(long cursor, int countMax, OperationResultSink sink) {
         long id = backlog.ceiling(cursor);
         for (int i = 0; i < countMax && id >= 0; i++) {
             sink.value(backlog.get(id));
@@ -259,7 +259,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** Returns the earliest deadline of all of the queue's timers, or Long.MAX_VALUE if there is none. */
     long nextDeadline() {
-        long next = Math.min(backlog.nextLeaseEnd(), backlog.nextTimer());
+        long next = Math.min(backlog.nextLeaseEnd(), backlog.nextTimerDeadline());
         next = Math.min(next, Math.min(dedup.nextExpiryMillis(), nextDeadLetterExpiry()));
         return Math.min(next, redrives.nextMillis());
     }
@@ -270,23 +270,23 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      *
      * @param clearsDedupIds whether their deduplication ids may be reused
      */
-    long purge(Scope scope, boolean clearsDedupIds, long now) {
+    long purge(PurgeScope scope, boolean clearsDedupIds, long now) {
         long countBefore = backlog.size() + deadLetters.size();
-        if (scope != Scope.READY && deadLetters.size() > 0) {
+        if (scope != PurgeScope.READY && deadLetters.size() > 0) {
             deadLetters.close();
             memory.retire(deadLetters);
             deadLetters = new DeadLetterStore(memory, imageCodec);
         }
         long leased = backlog.count(QueueMessageState.LEASED);
-        if (scope == Scope.ALL) {
+        if (scope == PurgeScope.ALL) {
             consumers.clear();
             replaceBacklog(new QueueBacklog(memory, imageCodec));
-        } else if (scope == Scope.READY && (backlog.size() - leased) * LEASE_TRANSFERS_PER_REMOVAL <= leased) {
+        } else if (scope == PurgeScope.READY && (backlog.size() - leased) * LEASE_TRANSFERS_PER_REMOVAL <= leased) {
             // Nearly all messages are leased, so removing the others one by one is cheaper than replacing the backlog.
             removeUnleased(now);
-        } else if (scope == Scope.READY) {
+        } else if (scope == PurgeScope.READY) {
             QueueBacklog replacement = new QueueBacklog(memory, imageCodec);
-            replacement.takeLeased(backlog);
+            replacement.adoptLeasedMessages(backlog);
             replaceBacklog(replacement);
         }
         long purged = countBefore - backlog.size() - deadLetters.size();
@@ -305,7 +305,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /** Frees a message that was removed other than by a purge. Its deduplication id stays valid. */
-    void onMessageRemoved(long message) {
+    void freeRemovedMessage(long message) {
         dedup.onMessageRemoved(QueueMessageBlock.id(message));
         memory.free(message);
     }

@@ -32,7 +32,7 @@ final class QueueAckExecutor {
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 queue.backlog.remove(message, now);
-                queue.onMessageRemoved(message);
+                queue.freeRemovedMessage(message);
             }
             reportItem(outcome);
         }
@@ -43,8 +43,8 @@ final class QueueAckExecutor {
     void nack(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         long delay = body.getLong();
-        long errorText = body.bytes();
-        int errorLength = body.bytesLength();
+        long errorText = body.nextBytesAddress();
+        int errorLength = body.lastBytesLength();
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
@@ -60,8 +60,8 @@ final class QueueAckExecutor {
 
     void reject(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
-        long errorText = body.bytes();
-        int errorLength = body.bytesLength();
+        long errorText = body.nextBytesAddress();
+        int errorLength = body.lastBytesLength();
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
@@ -87,7 +87,7 @@ final class QueueAckExecutor {
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
-                queue.backlog.extend(message, deadline);
+                queue.backlog.setLeaseDeadline(message, deadline);
             }
             reportItem(outcome);
         }
@@ -140,11 +140,11 @@ final class QueueAckExecutor {
             }
             queue.backlog.remove(message, now);
         }
-        queue.onMessageRemoved(message);
+        queue.freeRemovedMessage(message);
     }
 
     private void begin(long operation) {
-        body.of(operation);
+        body.wrap(operation);
         successCount = 0;
     }
 

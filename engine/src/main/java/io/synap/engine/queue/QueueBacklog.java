@@ -12,7 +12,7 @@ import io.synap.engine.index.PagedIndex;
  * was LEASED.
  *
  * <p>Each message has at most one timer: the end of its lease, or else the earlier of its delay and its time to live;
- * see {@link QueueMessageBlock#timer}. The two <em>state words</em> of a LEASED message hold its lease deadline and its
+ * see {@link QueueMessageBlock#timerDeadline}. The two <em>state words</em> of a LEASED message hold its lease deadline and its
  * consumer. In a DELAYED or WAITING message, the first holds the earliest delivery time.
  */
 final class QueueBacklog implements QueueMemory.Reclaimable {
@@ -30,7 +30,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     private OrderedIndex leases;
     /** The delay and TTL timers, keyed by (deadline, message id). */
     private final OrderedIndex timers;
-    /** The messages with an ordering key, keyed by ({@link QueueMessageBlock#chain}, message id). */
+    /** The messages with an ordering key, keyed by ({@link QueueMessageBlock#orderingKeyHash}, message id). */
     private final OrderedIndex chains;
     /** The DELAYED and WAITING messages, keyed by (message id, 0). */
     private final OrderedIndex heldBack;
@@ -46,7 +46,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
      */
     int largestPayloadBytes;
 
-    /** Whether a message has become READY since the last {@link #takeBecameReady}. */
+    /** Whether a message has become READY since the last {@link #getAndClearBecameReady}. */
     private boolean becameReady;
 
     QueueBacklog(QueueMemory memory, PagedIndex.BlockOwner blockOwner) {
@@ -93,7 +93,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Returns whether a message has become READY since the last call, and clears that flag. */
-    boolean takeBecameReady() {
+    boolean getAndClearBecameReady() {
         boolean became = becameReady;
         becameReady = false;
         return became;
@@ -105,12 +105,12 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** When the first delay or time to live ends; Long.MAX_VALUE if there is none. */
-    long nextTimer() {
+    long nextTimerDeadline() {
         return timers.firstMajor();
     }
 
     /** The message whose lease ends first; there must be one. */
-    long firstLeased() {
+    long messageWithEarliestLeaseEnd() {
         return messages.get(leases.firstMinor());
     }
 
@@ -129,7 +129,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** The oldest READY message, or else the oldest one that is not LEASED; 0 if there is none. */
-    long oldestReadyFirst() {
+    long oldestReadyOrHeldBack() {
         long oldest = ready.oldest();
         return oldest != 0 ? oldest : oldestHeldBack();
     }
@@ -141,15 +141,15 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     /** Adds a message that becomes deliverable at {@code notBefore}; 0 means immediately. */
     void add(long message, long notBefore, long now) {
         store(message);
-        if (!QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
+        if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
             activate(message, notBefore, now);
             return;
         }
         long id = QueueMessageBlock.id(message);
-        long chain = QueueMessageBlock.chain(message);
+        long chain = QueueMessageBlock.orderingKeyHash(message);
         long headId = chainHeadId(chain);
         byteCounter.insert(chains, chain, id, 0);
-        if (headId == 0 || (id < headId && demoteToWaiting(messages.get(headId)))) {
+        if (headId == 0 || (id < headId && tryDemoteToWaiting(messages.get(headId)))) {
             activate(message, notBefore, now);
         } else {
             enterState(message, QueueMessageState.WAITING, notBefore);
@@ -157,7 +157,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Makes an active message wait for an older one; false if it is LEASED or already waiting. */
-    private boolean demoteToWaiting(long head) {
+    private boolean tryDemoteToWaiting(long head) {
         QueueMessageState state = QueueMessageBlock.state(head);
         if (state == QueueMessageState.LEASED || state == QueueMessageState.WAITING) {
             return false;
@@ -190,7 +190,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Changes the end of a lease. */
-    void extend(long message, long deadline) {
+    void setLeaseDeadline(long message, long deadline) {
         leaveState(message);
         enterLease(message, deadline);
     }
@@ -198,8 +198,8 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     /** Ends a lease. The message becomes deliverable again at {@code notBefore}; 0 means immediately. */
     void requeue(long message, long notBefore, long now) {
         leaveState(message);
-        if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
-            long chain = QueueMessageBlock.chain(message);
+        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
+            long chain = QueueMessageBlock.orderingKeyHash(message);
             if (chainHeadId(chain) != QueueMessageBlock.id(message)) {
                 // An older message was redriven meanwhile and is next.
                 enterState(message, QueueMessageState.WAITING, notBefore);
@@ -237,8 +237,8 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         long size = QueueMessageBlock.bytes(message);
         bytes -= size;
         byteCounter.add(-size);
-        if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
-            long chain = QueueMessageBlock.chain(message);
+        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
+            long chain = QueueMessageBlock.orderingKeyHash(message);
             byteCounter.remove(chains, chain, id);
             if (active) {
                 activateChainHead(chain, now);
@@ -247,7 +247,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Replaces the block of a LEASED message, and frees the old block. */
-    void replace(long message, long replacement) {
+    void replaceLeasedBlock(long message, long replacement) {
         long delta = QueueMessageBlock.bytes(replacement) - QueueMessageBlock.bytes(message);
         long id = QueueMessageBlock.id(message);
         messages.beforeChange(id);
@@ -259,7 +259,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Relocates a block for defragmentation, and returns false if it is not a message of this backlog. */
-    boolean move(long block) {
+    boolean tryRelocate(long block) {
         long id = QueueMessageBlock.id(block);
         if (messages.get(id) != block) {
             return false;
@@ -274,8 +274,9 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Takes over the LEASED messages of a backlog that is about to be closed. This backlog must be empty. */
-    void takeLeased(QueueBacklog source) {
+    void adoptLeasedMessages(QueueBacklog source) {
         leases = source.leases;
+        largestPayloadBytes = source.largestPayloadBytes;
         source.leases = new OrderedIndex(memory.nodes);
         boolean isImageOpen = memory.units.hasOpenImage(memory.units.lastImage());
         boolean hasKeys = !source.chains.isEmpty();
@@ -283,17 +284,17 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
             // Move a whole index page if all its messages are leased, otherwise only this message. It may already have
             // moved with its page.
             if (messages.get(id) == 0 && !source.messages.movePageIfAll(id, QueueBacklog::isLeased, messages)) {
-                messages.put(id, source.transfer(id, isImageOpen));
+                messages.put(id, source.detachOrCopy(id, isImageOpen));
             }
-            if (hasKeys && QueueMessageBlock.has(messages.get(id), QueueMessageBlock.HAS_KEY)) {
-                byteCounter.insert(chains, QueueMessageBlock.chain(messages.get(id)), id, 0);
+            if (hasKeys && QueueMessageBlock.hasFlag(messages.get(id), QueueMessageBlock.HAS_ORDERING_KEY)) {
+                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(messages.get(id)), id, 0);
             }
         });
         countsByState[QueueMessageState.LEASED.code()] = size();
         leasedBytes = source.leasedBytes;
         bytes = leasedBytes;
         byteCounter.add(bytes + size() * QueueMemory.INDEX_ITEM_BYTES);
-        byteCounter.addPages(messages.pages());
+        byteCounter.addPages(messages.pageCount());
     }
 
     private static boolean isLeased(long message) {
@@ -304,7 +305,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
      * Returns a message for another backlog to own. While a shard snapshot (image) is open, the result is a copy, so
      * that the index page that the snapshot reads stays unchanged.
      */
-    private long transfer(long id, boolean isImageOpen) {
+    private long detachOrCopy(long id, boolean isImageOpen) {
         long message = messages.get(id);
         if (!isImageOpen) {
             messages.remove(id);
@@ -329,8 +330,8 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     void finishRestore() {
         for (long id = messages.ceiling(0); id >= 0; id = messages.ceiling(id + 1)) {
             long message = messages.get(id);
-            if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
-                byteCounter.insert(chains, QueueMessageBlock.chain(message), id, 0);
+            if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
+                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(message), id, 0);
             }
             QueueMessageState state = QueueMessageBlock.state(message);
             if (state == QueueMessageState.LEASED) {
@@ -401,7 +402,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
             QueueMessageBlock.setSecondStateWord(message, 0);
             byteCounter.insert(heldBack, QueueMessageBlock.id(message), 0, 0);
         }
-        long timer = QueueMessageBlock.timer(message);
+        long timer = QueueMessageBlock.timerDeadline(message);
         if (timer != Long.MAX_VALUE) {
             byteCounter.insert(timers, timer, QueueMessageBlock.id(message), 0);
         }
@@ -423,7 +424,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         } else {
             byteCounter.remove(heldBack, id, 0);
         }
-        long timer = QueueMessageBlock.timer(message);
+        long timer = QueueMessageBlock.timerDeadline(message);
         if (timer != Long.MAX_VALUE) {
             byteCounter.remove(timers, timer, id);
         }

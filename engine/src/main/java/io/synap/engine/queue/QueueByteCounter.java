@@ -46,14 +46,14 @@ final class QueueByteCounter {
     }
 
     void put(PagedIndex index, long number, long block) {
-        int pages = index.pages();
+        int pages = index.pageCount();
         index.put(number, block);
-        addPages(index.pages() - pages);
+        addPages(index.pageCount() - pages);
     }
 
     void remove(PagedIndex index, long number) {
-        int pages = index.pages();
+        int pages = index.pageCount();
         index.remove(number);
-        addPages(index.pages() - pages);
+        addPages(index.pageCount() - pages);
     }
 }

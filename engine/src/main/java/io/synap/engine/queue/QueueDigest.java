@@ -16,7 +16,7 @@ final class QueueDigest {
         digest = KeyHash.mix(digest, queue.nextDeadLetterNumber);
         digest = KeyHash.mix(digest, queue.nextDedupNumber);
         digest = KeyHash.mix(digest, queue.deliveryCounter);
-        digest = KeyHash.mix(digest, queue.requeuedToTail);
+        digest = KeyHash.mix(digest, queue.tailRequeueCount);
         for (long setting : queue.settings) {
             digest = KeyHash.mix(digest, setting);
         }
@@ -25,11 +25,15 @@ final class QueueDigest {
         }
         digest = queue.redrives.digest(digest);
         QueueBacklog backlog = queue.backlog;
-        for (long id = range.next(0, backlog::ceiling); id >= 0; id = range.next(id + 1, backlog::ceiling)) {
+        for (long id = range.firstItemAtOrAfter(0, backlog::ceiling);
+                id >= 0;
+                id = range.firstItemAtOrAfter(id + 1, backlog::ceiling)) {
             digest = ofMessage(queue, backlog.get(id), digest, range);
         }
         DeadLetterStore letters = queue.deadLetters;
-        for (long id = range.next(0, letters::ceiling); id >= 0; id = range.next(id + 1, letters::ceiling)) {
+        for (long id = range.firstItemAtOrAfter(0, letters::ceiling);
+                id >= 0;
+                id = range.firstItemAtOrAfter(id + 1, letters::ceiling)) {
             digest = ofMessage(queue, letters.get(id), digest, range);
         }
         return queue.dedup.digest(digest, range);
@@ -48,7 +52,7 @@ final class QueueDigest {
         // after a requeue at the tail.
         if (QueueMessageBlock.state(message) != QueueMessageState.READY) {
             digest = KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message));
-        } else if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
+        } else if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
             digest = KeyHash.mix(
                     KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message)),
                     QueueMessageBlock.secondStateWord(message));

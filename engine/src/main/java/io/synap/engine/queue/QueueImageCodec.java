@@ -48,13 +48,13 @@ final class QueueImageCodec {
                 body.putBytes(consumer.name());
             }
         }
-        body.putLong(queue.dedup.purgedBelow());
-        body.putLong(queue.requeuedToTail);
+        body.putLong(queue.dedup.purgedBelowId());
+        body.putLong(queue.tailRequeueCount);
         target.end(body);
     }
 
     static void restore(Queue queue, long item) {
-        OperationBodyReader body = new OperationBodyReader().of(item);
+        OperationBodyReader body = new OperationBodyReader().wrap(item);
         queue.number = body.getInt();
         queue.nextId = body.getLong();
         queue.nextDeadLetterNumber = body.getLong();
@@ -66,14 +66,14 @@ final class QueueImageCodec {
         int consumers = body.getInt();
         for (int i = 0; i < consumers; i++) {
             int number = body.getInt();
-            queue.consumers.restore(body.array(), number);
+            queue.consumers.restore(body.getByteArray(), number);
         }
         queue.consumers.finishRestore();
         queue.hasPurgeState = body.hasMore();
         if (queue.hasPurgeState) {
             queue.dedup.onPurged(body.getLong());
         }
-        queue.requeuedToTail = body.hasMore() ? body.getLong() : 0;
+        queue.tailRequeueCount = body.hasMore() ? body.getLong() : 0;
     }
 
     private static void putAll(ShardImageItemWriter body, long[] values) {

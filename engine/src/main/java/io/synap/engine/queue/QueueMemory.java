@@ -58,7 +58,7 @@ final class QueueMemory {
 
     /** Frees a slice of the retired data, or defragments. Returns true if there is more to do. */
     boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
-        boolean more = largePayloads.freeUnused(CHUNKS_FREED_PER_SLICE);
+        boolean more = largePayloads.freeUnreferenced(CHUNKS_FREED_PER_SLICE);
         // Defragmentation waits for retired messages to be freed, because no queue can relocate them.
         return (retired.isEmpty() ? messages.defragment(blockOwner) : freeRetired(FREED_PER_SLICE)) || more;
     }
@@ -83,15 +83,15 @@ final class QueueMemory {
     /** Frees everything at once. */
     void reset() {
         retired.clear();
-        long value = largePayloads.takeOwned();
+        long value = largePayloads.detachOwnedValues();
         while (value != 0) {
             value = largePayloads.releaseFirst(value);
         }
-        while (largePayloads.freeUnused(Integer.MAX_VALUE)) {
+        while (largePayloads.freeUnreferenced(Integer.MAX_VALUE)) {
             // Continue until nothing is left.
         }
-        var _ = messages.takeAll().freePages(Integer.MAX_VALUE);
-        var _ = nodes.takeAll().freePages(Integer.MAX_VALUE);
+        var _ = messages.detachAll().freePages(Integer.MAX_VALUE);
+        var _ = nodes.detachAll().freePages(Integer.MAX_VALUE);
         used.reset();
     }
 }

@@ -69,7 +69,7 @@ public final class QueueMessageBlock {
     static final int HEADER_BYTES = 44;
 
     static final int HAS_TTL = 1;
-    static final int HAS_KEY = 1 << 1;
+    static final int HAS_ORDERING_KEY = 1 << 1;
     static final int HAS_HEADERS = 1 << 2;
     static final int HAS_HISTORY = 1 << 3;
     static final int LARGE = 1 << 4;
@@ -138,7 +138,7 @@ public final class QueueMessageBlock {
 
     /** When its time to live ends, in milliseconds since 1970; Long.MAX_VALUE for never. */
     public static long ttlDeadline(long message) {
-        return has(message, HAS_TTL) ? RawMemory.getLong(message + HEADER_BYTES) : Long.MAX_VALUE;
+        return hasFlag(message, HAS_TTL) ? RawMemory.getLong(message + HEADER_BYTES) : Long.MAX_VALUE;
     }
 
     public static int payloadLength(long message) {
@@ -150,13 +150,13 @@ public final class QueueMessageBlock {
      * readable.
      */
     public static boolean isLarge(long message) {
-        return has(message, LARGE);
+        return hasFlag(message, LARGE);
     }
 
     /** The address of the payload; only if it is not large. */
     public static long payload(long message) {
-        long address = historyAt(message);
-        return has(message, HAS_HISTORY) ? address + DeliveryHistory.bytes(address) : address;
+        long address = historyAddress(message);
+        return hasFlag(message, HAS_HISTORY) ? address + DeliveryHistory.bytes(address) : address;
     }
 
     /** Copies a part of the payload, large or not. */
@@ -171,17 +171,17 @@ public final class QueueMessageBlock {
     /** The address of the ordering key, see {@link #orderingKeyLength}. */
     public static long orderingKey(long message) {
         // Skips the optional i64 TTL deadline and the key's u16 length.
-        return message + HEADER_BYTES + (has(message, HAS_TTL) ? 8 : 0) + 2;
+        return message + HEADER_BYTES + (hasFlag(message, HAS_TTL) ? 8 : 0) + 2;
     }
 
     /** Returns 0 if the message has no ordering key. */
     public static int orderingKeyLength(long message) {
-        return has(message, HAS_KEY) ? RawMemory.getUnsignedShort(orderingKey(message) - 2) : 0;
+        return hasFlag(message, HAS_ORDERING_KEY) ? RawMemory.getUnsignedShort(orderingKey(message) - 2) : 0;
     }
 
     /** Visits the headers in their original order. */
-    public static void headers(long message, HeaderVisitor visitor) {
-        if (!has(message, HAS_HEADERS)) {
+    public static void visitHeaders(long message, HeaderVisitor visitor) {
+        if (!hasFlag(message, HAS_HEADERS)) {
             return;
         }
         long address = headersAddress(message);
@@ -199,38 +199,40 @@ public final class QueueMessageBlock {
 
     /** Returns why the message was last dead-lettered, or null if it never was. */
     public static @Nullable DeathReason deadLetterReason(long message) {
-        return has(message, HAS_HISTORY) ? DeathReason.ofCode(DeliveryHistory.reason(historyAt(message))) : null;
+        return hasFlag(message, HAS_HISTORY)
+                ? DeathReason.ofCode(DeliveryHistory.reason(historyAddress(message)))
+                : null;
     }
 
     /** Returns how many times the message was dead-lettered. */
     public static int deadLetterCount(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.deadLetterCount(historyAt(message)) : 0;
+        return hasFlag(message, HAS_HISTORY) ? DeliveryHistory.deadLetterCount(historyAddress(message)) : 0;
     }
 
     /** When it first became a dead letter, in milliseconds since 1970; 0 if it never did. */
     public static long firstDeadLetteredMillis(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.firstDeadLetteredMillis(historyAt(message)) : 0;
+        return hasFlag(message, HAS_HISTORY) ? DeliveryHistory.firstDeadLetteredMillis(historyAddress(message)) : 0;
     }
 
     /** When it last became a dead letter, in milliseconds since 1970; 0 if it never did. */
     public static long lastDeadLetteredMillis(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.lastDeadLetteredMillis(historyAt(message)) : 0;
+        return hasFlag(message, HAS_HISTORY) ? DeliveryHistory.lastDeadLetteredMillis(historyAddress(message)) : 0;
     }
 
     /** The address of the last error from a consumer, see {@link #lastErrorLength}. */
     public static long lastError(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.error(historyAt(message)) : 0;
+        return hasFlag(message, HAS_HISTORY) ? DeliveryHistory.error(historyAddress(message)) : 0;
     }
 
     /** Returns 0 if the message has no error. */
     public static int lastErrorLength(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.errorLength(historyAt(message)) : 0;
+        return hasFlag(message, HAS_HISTORY) ? DeliveryHistory.errorLength(historyAddress(message)) : 0;
     }
 
     /** Visits the last eight events of its history; deliveries are not included. */
-    public static void history(long message, HistoryVisitor visitor) {
-        if (has(message, HAS_HISTORY)) {
-            DeliveryHistory.visit(historyAt(message), visitor);
+    public static void visitHistory(long message, HistoryVisitor visitor) {
+        if (hasFlag(message, HAS_HISTORY)) {
+            DeliveryHistory.visit(historyAddress(message), visitor);
         }
     }
 
@@ -243,7 +245,7 @@ public final class QueueMessageBlock {
         return (int) (RawMemory.getLong(message) >>> 48);
     }
 
-    static boolean has(long message, int flag) {
+    static boolean hasFlag(long message, int flag) {
         return (RawMemory.getByte(message + FLAGS_OFFSET) & flag) != 0;
     }
 
@@ -286,7 +288,7 @@ public final class QueueMessageBlock {
     }
 
     /** Removes the last delivery from the count. */
-    static void uncountDelivery(long message) {
+    static void decrementDeliveryCount(long message) {
         RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.max(0, deliveryCount(message) - 1));
     }
 
@@ -306,17 +308,17 @@ public final class QueueMessageBlock {
     /** The address of the headers, or where they would be. */
     private static long headersAddress(long message) {
         long address = orderingKey(message) - 2;
-        return has(message, HAS_KEY) ? address + 2 + RawMemory.getUnsignedShort(address) : address;
+        return hasFlag(message, HAS_ORDERING_KEY) ? address + 2 + RawMemory.getUnsignedShort(address) : address;
     }
 
     /** The address of the history, or where it would be. */
-    static long historyAt(long message) {
+    static long historyAddress(long message) {
         // Fast path: a message without flags has no optional sections.
         if (RawMemory.getByte(message + FLAGS_OFFSET) == 0) {
             return message + HEADER_BYTES;
         }
         long address = headersAddress(message);
-        return has(message, HAS_HEADERS) ? address + 4 + RawMemory.getInt(address) : address;
+        return hasFlag(message, HAS_HEADERS) ? address + 4 + RawMemory.getInt(address) : address;
     }
 
     /** The used bytes of its block. */
@@ -331,12 +333,12 @@ public final class QueueMessageBlock {
     }
 
     /** Returns the id of the chain of messages with this ordering key. It is a hash that is equal on every replica. */
-    static long chain(long message) {
+    static long orderingKeyHash(long message) {
         return KeyHash.hash(orderingKey(message), orderingKeyLength(message), 0);
     }
 
     /** When its lease, delay or time to live ends; Long.MAX_VALUE for never. */
-    static long timer(long message) {
+    static long timerDeadline(long message) {
         return switch (state(message)) {
             case READY, WAITING -> ttlDeadline(message);
             case DELAYED -> Math.min(firstStateWord(message), ttlDeadline(message));

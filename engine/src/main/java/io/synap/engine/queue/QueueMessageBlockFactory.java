@@ -18,7 +18,7 @@ final class QueueMessageBlockFactory {
         boolean large = newMessage.isLarge();
         long ttl = newMessage.ttlMillis(queue);
         int flags = (ttl > 0 ? QueueMessageBlock.HAS_TTL : 0)
-                | (newMessage.orderingKeyLength > 0 ? QueueMessageBlock.HAS_KEY : 0)
+                | (newMessage.orderingKeyLength > 0 ? QueueMessageBlock.HAS_ORDERING_KEY : 0)
                 | (newMessage.headersLength > 0 ? QueueMessageBlock.HAS_HEADERS : 0)
                 | (large ? QueueMessageBlock.LARGE : 0);
         long message = memory.messages.allocate(newMessage.blockBytes(queue));
@@ -70,7 +70,7 @@ final class QueueMessageBlockFactory {
     static void copyLargePayload(QueueMemory memory, long message) {
         int length = QueueMessageBlock.payloadLength(message);
         long largeValue = memory.largePayloads.create(length);
-        LargeValueAllocator.copyBetween(QueueMessageBlock.largePayload(message), largeValue, length);
+        LargeValueAllocator.copyPrefix(QueueMessageBlock.largePayload(message), largeValue, length);
         RawMemory.putLong(QueueMessageBlock.payload(message), largeValue);
     }
 
@@ -88,8 +88,8 @@ final class QueueMessageBlockFactory {
             int errorLength,
             int reason,
             long now) {
-        boolean hasHistory = QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY);
-        long oldHistory = QueueMessageBlock.historyAt(message);
+        boolean hasHistory = QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_HISTORY);
+        long oldHistory = QueueMessageBlock.historyAddress(message);
         int oldHistoryBytes = hasHistory ? DeliveryHistory.bytes(oldHistory) : 0;
         int events =
                 Math.min(DeliveryHistory.EVENTS_MAX, (hasHistory ? DeliveryHistory.eventCount(oldHistory) : 0) + 1);

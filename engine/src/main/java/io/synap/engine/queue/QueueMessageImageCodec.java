@@ -58,7 +58,7 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         long copy = at + queueName.length;
         RawMemory.copy(message, copy, length);
         if (QueueMessageBlock.state(message) == QueueMessageState.READY
-                && !QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
+                && !QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
             // The state words of a READY message are list pointers. They are only valid in this process, and are
             // rebuilt on restore.
             QueueMessageBlock.setFlag(copy, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
@@ -74,7 +74,7 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
 
     /** Creates a message from an item. */
     static long restore(QueueMemory memory, long item) {
-        long source = EncodedOperation.value(item);
+        long source = EncodedOperation.valueAddress(item);
         int length = EncodedOperation.valueLength(item);
         int head = headLength(source, length);
         int payloadLength = QueueMessageBlock.payloadLength(source);
@@ -99,18 +99,18 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         check((RawMemory.getByte(source + STATE_OFFSET) & 0xf) < QueueMessageState.COUNT);
         check(QueueMessageBlock.priority(source) < ReadyMessages.PRIORITIES);
         OperationBodyReader body = new OperationBodyReader()
-                .of(source + QueueMessageBlock.HEADER_BYTES, length - QueueMessageBlock.HEADER_BYTES);
-        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_TTL)) {
+                .wrap(source + QueueMessageBlock.HEADER_BYTES, length - QueueMessageBlock.HEADER_BYTES);
+        if (QueueMessageBlock.hasFlag(source, QueueMessageBlock.HAS_TTL)) {
             var _ = body.getLong();
         }
-        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_KEY)) {
-            var _ = body.shortBytes();
+        if (QueueMessageBlock.hasFlag(source, QueueMessageBlock.HAS_ORDERING_KEY)) {
+            var _ = body.nextShortBytesAddress();
         }
-        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_HEADERS)) {
-            var _ = body.bytes();
+        if (QueueMessageBlock.hasFlag(source, QueueMessageBlock.HAS_HEADERS)) {
+            var _ = body.nextBytesAddress();
         }
         int head = (int) (body.position() - source);
-        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_HISTORY)) {
+        if (QueueMessageBlock.hasFlag(source, QueueMessageBlock.HAS_HISTORY)) {
             check(length - head >= DeliveryHistory.HEADER_BYTES);
             head += DeliveryHistory.bytes(source + head);
         }

@@ -44,7 +44,7 @@ final class QueuePublishExecutor {
             outcome.markRejected(error, 0);
             return;
         }
-        body.of(operation);
+        body.wrap(operation);
         boolean hasMessages = false;
         while (body.hasMore()) {
             newMessage.read(body);
@@ -74,7 +74,7 @@ final class QueuePublishExecutor {
         }
         long bytes = 0;
         int count = 0;
-        body.of(operation);
+        body.wrap(operation);
         while (body.hasMore()) {
             newMessage.read(body);
             if (findOriginalId(queue, now) == 0) {
@@ -89,7 +89,7 @@ final class QueuePublishExecutor {
 
     /** Whether the operation is flagged to bypass the queue's depth and byte limits. */
     private static boolean mayExceedLimits(long operation) {
-        return EncodedOperation.has(operation, OperationFlags.OVERSHOOTS);
+        return EncodedOperation.hasFlag(operation, OperationFlags.OVERSHOOTS);
     }
 
     /** The bytes freed for one more message if the queue is full and drops its oldest. */
@@ -113,7 +113,7 @@ final class QueuePublishExecutor {
      */
     private static void dropOldest(Queue queue, boolean byId, long now) {
         for (int i = 0; i < DROPPED_MAX && queue.exceedsBounds(); i++) {
-            long oldest = byId ? queue.backlog.oldestUnleased() : queue.backlog.oldestReadyFirst();
+            long oldest = byId ? queue.backlog.oldestUnleased() : queue.backlog.oldestReadyOrHeldBack();
             if (oldest == 0) {
                 return;
             }
@@ -156,7 +156,7 @@ final class QueuePublishExecutor {
         }
         long count = 0;
         long bytes = 0;
-        body.of(operation);
+        body.wrap(operation);
         while (body.hasMore()) {
             newMessage.read(body);
             if (findOriginalId(queue, now) == 0 && (planned == null || registerDedupId(planned, queue))) {
@@ -202,6 +202,6 @@ final class QueuePublishExecutor {
     private long findOriginalId(Queue queue, long now) {
         return newMessage.dedupIdLength == 0 || queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
                 ? 0
-                : queue.dedup.find(queue, newMessage.dedupId, newMessage.dedupIdLength, now);
+                : queue.dedup.findMessageId(queue, newMessage.dedupId, newMessage.dedupIdLength, now);
     }
 }

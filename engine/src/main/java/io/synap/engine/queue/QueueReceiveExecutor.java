@@ -24,12 +24,12 @@ final class QueueReceiveExecutor {
      */
     void receive(
             Queue queue, int queueCount, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
-        body.of(operation);
+        body.wrap(operation);
         boolean noAck = body.getByte() != 0;
         int countMax = body.getInt();
         long leaseMillis = body.getLong();
-        long name = body.bytes();
-        int nameLength = body.bytesLength();
+        long name = body.nextBytesAddress();
+        int nameLength = body.lastBytesLength();
         QueueConsumerTable.@Nullable Consumer consumer = queue.consumers.find(name, nameLength);
         if (!noAck
                 && (consumer == null || consumer.inFlight() == 0)
@@ -90,7 +90,7 @@ final class QueueReceiveExecutor {
             queue.backlog.remove(message, now);
             QueueMessageBlock.countDelivery(message, queue.idEpoch());
             sink.value(message);
-            queue.onMessageRemoved(message);
+            queue.freeRemovedMessage(message);
             delivered++;
         }
         queue.increment(QueueCounter.DELIVERED, delivered);

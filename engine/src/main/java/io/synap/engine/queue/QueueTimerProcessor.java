@@ -31,12 +31,12 @@ final class QueueTimerProcessor {
         long processed = 0;
         while (processed < limit) {
             long leaseEnd = queue.backlog.nextLeaseEnd();
-            long timer = queue.backlog.nextTimer();
+            long timer = queue.backlog.nextTimerDeadline();
             if (Math.min(leaseEnd, timer) > now) {
                 break;
             }
             if (leaseEnd <= timer) {
-                expireLease(queue, queue.backlog.firstLeased(), now);
+                expireLease(queue, queue.backlog.messageWithEarliestLeaseEnd(), now);
             } else {
                 fireTimer(queue, queue.backlog.firstTimerMessage(), now);
             }

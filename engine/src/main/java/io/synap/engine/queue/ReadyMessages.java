@@ -97,7 +97,7 @@ final class ReadyMessages {
         long id = QueueMessageBlock.id(message);
         long head = heads[priority];
         long tail = tails[priority];
-        if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
+        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
             byteCounter.insert(requeuedAtTail, id, 0, 0);
             byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
             addOutOfOrder(message);
@@ -132,13 +132,13 @@ final class ReadyMessages {
 
     void remove(long message) {
         int priority = QueueMessageBlock.priority(message);
-        if (QueueMessageBlock.has(message, QueueMessageBlock.OUT_OF_ORDER)) {
+        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
             QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
             if (!outOfOrder.remove(major(message), requeueNumberOf(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
             outOfOrderCounts[priority]--;
-            if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
+            if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
                 QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ false);
                 byteCounter.remove(requeuedAtTail, QueueMessageBlock.id(message), 0);
                 byteCounter.add(-QueueMemory.INDEX_ITEM_BYTES);
@@ -157,7 +157,7 @@ final class ReadyMessages {
 
     /** Updates the list links after a message's block was relocated. */
     void onRelocated(long message) {
-        if (!QueueMessageBlock.has(message, QueueMessageBlock.OUT_OF_ORDER)) {
+        if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
             int priority = QueueMessageBlock.priority(message);
             setNext(QueueMessageBlock.firstStateWord(message), message, priority);
             setPrevious(QueueMessageBlock.secondStateWord(message), message, priority);
@@ -195,7 +195,7 @@ final class ReadyMessages {
     }
 
     private static long major(long message) {
-        boolean atTail = QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL);
+        boolean atTail = QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL);
         return major(
                 QueueMessageBlock.priority(message),
                 atTail ? QueueMessageBlock.firstStateWord(message) : QueueMessageBlock.id(message));
@@ -203,7 +203,7 @@ final class ReadyMessages {
 
     /** Returns the requeue number, or 0 if the message was not requeued at the tail. */
     private static long requeueNumberOf(long message) {
-        return QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)
+        return QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)
                 ? QueueMessageBlock.secondStateWord(message)
                 : 0;
     }

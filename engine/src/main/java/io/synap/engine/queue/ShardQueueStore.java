@@ -12,8 +12,8 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.QueueOperation.Mode;
-import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.state.ShardDigestRange;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #execute} finds the {@link Queue} that an operation names, and dispatches to the publish, receive or ack
  * executor. It then reschedules the queue's next deadline, and notifies waiting consumers if messages can be received.
- * Lease expiry, delays, TTLs and redrives run in {@link #advance}. All changes depend only on the operations and their
+ * Lease expiry, delays, TTLs and redrives run in {@link #fireDueTimers}. All changes depend only on the operations and their
  * time, so replay gives the same state.
  *
  * <p>Each message is one off-heap block. {@link QueueBacklog} holds a queue's live messages and {@link DeadLetterStore}
@@ -53,7 +53,7 @@ public final class ShardQueueStore implements DataTypeStore {
     /** The queues with a pending timer, keyed by (deadline, queue number). */
     private final OrderedIndex schedule;
 
-    private final SlabAllocator.BlockOwner mover = this::move;
+    private final SlabAllocator.BlockOwner relocator = this::relocateMessage;
     private final OperationBodyReader body = new OperationBodyReader();
     private final QueuePublishExecutor publisher = new QueuePublishExecutor();
     private final QueueReceiveExecutor receiver = new QueueReceiveExecutor();
@@ -86,7 +86,7 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     /** The queues whose names follow this one, in the unsigned order of names; all queues for null. */
-    public Iterable<Queue> after(byte @Nullable [] name) {
+    public Iterable<Queue> queuesAfter(byte @Nullable [] name) {
         return queues.after(name);
     }
 
@@ -106,11 +106,11 @@ public final class ShardQueueStore implements DataTypeStore {
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         byte type = EncodedOperation.type(operation);
-        long name = EncodedOperation.key(operation);
+        long name = EncodedOperation.keyAddress(operation);
         int nameLength = EncodedOperation.keyLength(operation);
         Queue queue = queues.find(name, nameLength);
         if (type == OperationType.QUEUE_CONFIGURE) {
-            configure(queue, operation, outcome);
+            createOrConfigure(queue, operation, outcome);
             return;
         }
         if (queue == null) {
@@ -138,12 +138,12 @@ public final class ShardQueueStore implements DataTypeStore {
         }
         // With a prefetch limit, settling messages can unblock a consumer even if no message became ready.
         boolean mayReceiveMore = outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0;
-        afterChange(queue, outcome.applied() && mayReceiveMore);
+        rescheduleAndNotify(queue, outcome.applied() && mayReceiveMore);
     }
 
     @Override
     public long growth(long operation, long now) {
-        Queue queue = queues.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        Queue queue = queues.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         return switch (EncodedOperation.type(operation)) {
             case OperationType.QUEUE_PUBLISH -> queue == null ? 0 : publisher.growth(queue, operation, now);
             case OperationType.QUEUE_CONFIGURE -> queue == null ? DataTypeStore.super.growth(operation, now) : 0;
@@ -152,22 +152,23 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     /** Creates a queue or changes its settings. The outcome's number is 1 if the queue was created. */
-    private void configure(@Nullable Queue existing, long operation, OperationOutcome outcome) {
-        body.of(operation);
+    private void createOrConfigure(@Nullable Queue existing, long operation, OperationOutcome outcome) {
+        body.wrap(operation);
         int modeAndFlags = body.getByte();
-        Mode mode = Mode.ofCode(modeAndFlags);
-        if (existing == null ? mode == Mode.UPDATE : mode == Mode.CREATE) {
+        ConfigureMode mode = ConfigureMode.ofCode(modeAndFlags);
+        if (existing == null ? mode == ConfigureMode.UPDATE : mode == ConfigureMode.CREATE) {
             outcome.markRejected(existing == null ? ErrorCode.QUEUE_NOT_FOUND : ErrorCode.QUEUE_EXISTS, 0);
             return;
         }
         Queue queue = existing;
         if (queue == null) {
-            int number = freeNumber();
+            int number = lowestUnusedNumber();
             if (number > QueueMessageBlock.QUEUE_NUMBER_MAX) {
                 outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
                 return;
             }
-            byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+            byte[] name =
+                    RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
             queue = add(name, number);
             long nextId = tombstones.takeNextId(name);
             queue.nextId = (modeAndFlags & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1;
@@ -187,7 +188,7 @@ public final class ShardQueueStore implements DataTypeStore {
                 outcome.markApplied(0);
             }
         }
-        afterChange(queue, outcome.applied());
+        rescheduleAndNotify(queue, outcome.applied());
     }
 
     private Queue add(byte[] name, int number) {
@@ -207,7 +208,7 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     /** The lowest free number, from 1 on. */
-    private int freeNumber() {
+    private int lowestUnusedNumber() {
         int number = 1;
         while (number < byNumber.size() && byNumber.get(number) != null) {
             number++;
@@ -232,8 +233,8 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     private void purge(Queue queue, long operation, long now, OperationOutcome outcome) {
-        int flags = body.of(operation).getByte();
-        long purged = queue.purge(Scope.ofCode(flags), (flags & QueueOperationCodec.CLEARS_DEDUP_IDS) != 0, now);
+        int flags = body.wrap(operation).getByte();
+        long purged = queue.purge(PurgeScope.ofCode(flags), (flags & QueueOperationCodec.CLEARS_DEDUP_IDS) != 0, now);
         if (purged > 0) {
             outcome.markApplied(0);
         }
@@ -244,7 +245,7 @@ public final class ShardQueueStore implements DataTypeStore {
         if (queue.deadLetters.size() == 0) {
             return;
         }
-        DeadLetterRedrive redrive = queue.redrives.begin(queue.nextDeadLetterNumber, now, body.of(operation));
+        DeadLetterRedrive redrive = queue.redrives.begin(queue.nextDeadLetterNumber, now, body.wrap(operation));
         if (redrive == null) {
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;
@@ -262,9 +263,9 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     /** Reschedules the queue and notifies waiting consumers. Must be called after each change of a queue. */
-    private void afterChange(Queue queue, boolean mayReceiveMore) {
+    private void rescheduleAndNotify(Queue queue, boolean mayReceiveMore) {
         reschedule(queue);
-        boolean becameReady = queue.backlog.takeBecameReady();
+        boolean becameReady = queue.backlog.getAndClearBecameReady();
         if ((becameReady || mayReceiveMore) && queue.hasReady()) {
             readinessListener.ready(Kind.QUEUE, queue.name());
         }
@@ -286,10 +287,10 @@ public final class ShardQueueStore implements DataTypeStore {
 
     /** Advances the message ids of all queues, so that ids that a crash may have lost are not reused. */
     @Override
-    public void skip() {
+    public void skipPossiblyLostIds() {
         for (Queue queue : queues.all()) {
             memory.units.beforeChange(queue);
-            queue.skipIds();
+            queue.startNextIdEpoch();
         }
     }
 
@@ -300,7 +301,7 @@ public final class ShardQueueStore implements DataTypeStore {
 
     /** Fires at most {@code limit} due timers, and returns how many. */
     @Override
-    public long advance(long limit, long sequence, long now) {
+    public long fireDueTimers(long limit, long sequence, long now) {
         long processed = 0;
         while (processed < limit && schedule.firstMajor() <= now) {
             Queue queue = queueByNumber((int) schedule.firstMinor());
@@ -311,7 +312,7 @@ public final class ShardQueueStore implements DataTypeStore {
             }
             processed += fired;
             // Expired messages may have been in front of messages that can be received.
-            afterChange(queue, /* mayReceiveMore= */ true);
+            rescheduleAndNotify(queue, /* mayReceiveMore= */ true);
         }
         return processed;
     }
@@ -327,13 +328,14 @@ public final class ShardQueueStore implements DataTypeStore {
     @Override
     public void restore(long item, int length) {
         if (EncodedOperation.type(item) == OperationType.QUEUE_IMAGE
-                && DeletedQueueTombstones.isTombstone(body.of(item))) {
-            tombstones.restore(RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item)), body);
+                && DeletedQueueTombstones.isTombstone(body.wrap(item))) {
+            tombstones.restore(
+                    RawMemory.toArray(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item)), body);
             return;
         }
-        Queue queue = queues.find(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+        Queue queue = queues.find(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item));
         if (queue == null) {
-            byte[] name = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+            byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item));
             // Messages can precede their queue's metadata in a snapshot. Number 0 marks a queue whose metadata is not
             // restored yet.
             queue = new Queue(memory, name, 0);
@@ -357,7 +359,7 @@ public final class ShardQueueStore implements DataTypeStore {
                 }
             }
             case OperationType.QUEUE_DEDUP_IMAGE ->
-                queue.dedup.restore(EncodedOperation.value(item), EncodedOperation.valueLength(item));
+                queue.dedup.restore(EncodedOperation.valueAddress(item), EncodedOperation.valueLength(item));
             default -> throw new IllegalStateException("an item has an unknown type");
         }
     }
@@ -394,14 +396,14 @@ public final class ShardQueueStore implements DataTypeStore {
 
     @Override
     public boolean reclaimMemory() {
-        return memory.reclaimMemory(mover);
+        return memory.reclaimMemory(relocator);
     }
 
     /** Moves a message to another block; does nothing if the block is free. */
-    private void move(long block) {
+    private void relocateMessage(long block) {
         int number = QueueMessageBlock.queueNumber(block);
         Queue queue = number < byNumber.size() ? byNumber.get(number) : null;
-        if (queue != null && !queue.backlog.move(block)) {
+        if (queue != null && !queue.backlog.tryRelocate(block)) {
             var _ = queue.deadLetters.move(block);
         }
     }

@@ -60,7 +60,7 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         StoredSystemRecord existing =
-                records.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+                records.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         long version = existing == null ? 0 : existing.version();
         long expectedVersion = EncodedOperation.argument(operation);
         if (expectedVersion != SystemRecordOperation.ANY_VERSION && expectedVersion != version) {
@@ -79,9 +79,11 @@ public final class ShardSystemRecordStore implements DataTypeStore {
             outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, existing == null ? 0 : existing.version());
             return;
         }
-        byte[] value = RawMemory.toArray(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+        byte[] value =
+                RawMemory.toArray(EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation));
         if (existing == null) {
-            byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+            byte[] name =
+                    RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
             add(new StoredSystemRecord(name, value, sequence));
             changeListener.ready(Kind.RECORD, name);
         } else {
@@ -118,7 +120,7 @@ public final class ShardSystemRecordStore implements DataTypeStore {
             return 0;
         }
         int nameLength = EncodedOperation.keyLength(operation);
-        StoredSystemRecord existing = records.find(EncodedOperation.key(operation), nameLength);
+        StoredSystemRecord existing = records.find(EncodedOperation.keyAddress(operation), nameLength);
         long used = StoredSystemRecord.usedBytes(nameLength, EncodedOperation.valueLength(operation));
         return existing == null ? used : Math.max(0, used - existing.usedBytes());
     }
@@ -129,14 +131,14 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     }
 
     @Override
-    public long advance(long limit, long sequence, long now) {
+    public long fireDueTimers(long limit, long sequence, long now) {
         return 0;
     }
 
     @Override
     public void restore(long item, int length) {
-        byte[] name = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
-        OperationBodyReader body = new OperationBodyReader().of(item);
+        byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item));
+        OperationBodyReader body = new OperationBodyReader().wrap(item);
         StoredSystemRecord restored = StoredSystemRecord.read(name, body);
         if (records.find(name) != null || body.hasMore()) {
             throw new IllegalStateException("a system record in a shard image is too long or occurs twice");

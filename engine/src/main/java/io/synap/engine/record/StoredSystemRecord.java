@@ -26,7 +26,7 @@ final class StoredSystemRecord extends CopyOnWriteUnit implements NameTableEntry
     /** Reads a record from an item of an image. */
     static StoredSystemRecord read(byte[] name, OperationBodyReader body) {
         long version = body.getLong();
-        return new StoredSystemRecord(name, body.array(), version);
+        return new StoredSystemRecord(name, body.getByteArray(), version);
     }
 
     @Override

@@ -108,7 +108,7 @@ public final class DeliveryFailureHistory {
     public static boolean errorContains(long failures, byte[] part) {
         int last = errorLength(failures) - part.length;
         for (int from = 0; from <= last; from++) {
-            if (RawMemory.same(error(failures) + from, part.length, part)) {
+            if (RawMemory.contentEquals(error(failures) + from, part.length, part)) {
                 return true;
             }
         }

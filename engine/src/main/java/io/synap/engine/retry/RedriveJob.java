@@ -238,8 +238,8 @@ public final class RedriveJob {
         for (int i = 0; i < fields.length; i++) {
             fields[i] = body.getLong();
         }
-        RedriveJob job =
-                new RedriveJob(number, reason, body.array(), fields[0], fields[1], fields[2], perSecond, fields[3]);
+        RedriveJob job = new RedriveJob(
+                number, reason, body.getByteArray(), fields[0], fields[1], fields[2], perSecond, fields[3]);
         job.paused = (state & 1) != 0;
         job.active = (state & 2) != 0;
         job.cursor = fields[4];

@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>{@link #replayOrReject}, which completes a retry from the cache, so that it is not executed twice;
- *   <li>{@link #recording}, which captures the returned data while the operation executes;
+ *   <li>{@link #startRecording}, which captures the returned data while the operation executes;
  *   <li>{@link #cacheResult}, which stores the result under the request number and part.
  * </ol>
  *
  * <p>An operation that changed nothing is not logged, so its result is cached only if the caller applies its
- * {@link #noOpRecord}.
+ * {@link #encodeNoOpRecord}.
  *
  * <p>Each request carries the number below which the client has received all responses, and those results are
  * discarded. {@link IdempotencyLimits} sets further limits. A retry whose result was discarded is refused, never
@@ -109,7 +109,8 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     /** Whether the session of an operation with IN_SESSION exists. */
     public boolean hasSessionOf(long operation) {
-        return table.find(IdempotencyHeader.high(operation), IdempotencyHeader.low(operation)) != null;
+        return table.find(IdempotencyHeader.sessionIdHigh(operation), IdempotencyHeader.sessionIdLow(operation))
+                != null;
     }
 
     /** Whether a request with a higher number was executed. */
@@ -122,13 +123,13 @@ public final class IdempotencySessionStore implements DataTypeStore {
      * Checks an operation that belongs to a session (flag IN_SESSION) before it, or its batch, is executed. It also
      * sets {@code currentSession} and {@code cachedResult}.
      */
-    public RequestStatus requestStatus(long operation) {
+    public RequestStatus lookUpRequestStatus(long operation) {
         return lookUpRequest(operation, IdempotencyLimits.SESSION_BYTES_MAX);
     }
 
     private RequestStatus lookUpRequest(long operation, int bytesMax) {
-        long high = IdempotencyHeader.high(operation);
-        long low = IdempotencyHeader.low(operation);
+        long high = IdempotencyHeader.sessionIdHigh(operation);
+        long low = IdempotencyHeader.sessionIdLow(operation);
         IdempotencySession session = mostRecentlyUsed;
         if (session == null || !session.hasId(high, low)) {
             session = table.find(high, low);
@@ -139,7 +140,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
                     ? RequestStatus.NEW
                     : RequestStatus.TOO_MANY_SESSIONS;
         }
-        long requestNumber = IdempotencyHeader.number(operation);
+        long requestNumber = IdempotencyHeader.requestNumber(operation);
         int part = IdempotencyHeader.part(operation);
         if (session.isAboveHighest(requestNumber, part)) {
             return RequestStatus.NEW;
@@ -187,17 +188,18 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     /** Wraps the sink to record the data that the operation returns, for {@link #cacheResult}. */
-    public OperationResultSink recording(long operation, OperationResultSink sink) {
+    public OperationResultSink startRecording(long operation, OperationResultSink sink) {
         return recorder.begin(EncodedOperation.type(operation), sink);
     }
 
     /** Caches the result of an operation that was executed directly after {@link #replayOrReject}. */
     public void cacheResult(long operation, long sequence, long now, OperationOutcome outcome) {
-        long requestNumber = IdempotencyHeader.number(operation);
+        long requestNumber = IdempotencyHeader.requestNumber(operation);
         int part = IdempotencyHeader.part(operation);
         IdempotencySession session = currentSession;
         if (session == null) {
-            session = new IdempotencySession(IdempotencyHeader.high(operation), IdempotencyHeader.low(operation), slab);
+            session = new IdempotencySession(
+                    IdempotencyHeader.sessionIdHigh(operation), IdempotencyHeader.sessionIdLow(operation), slab);
             add(session);
         } else {
             units.beforeChange(session);
@@ -206,7 +208,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         long bytesBefore = session.usedBytes();
         session.lastMillis = now;
         session.lastSequence = sequence;
-        link(session);
+        linkAsMostRecent(session);
         session.advanceWindow(requestNumber, part, IdempotencyHeader.answeredBelow(operation));
         writer.collect(outcome, recorder);
         if (!session.evictUntilFits(writer.length(), requestNumber)) {
@@ -224,7 +226,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     /** Whether a no-op result is cached under the request number and part of an operation with IN_SESSION. */
     public boolean hasNoOpResult(long operation) {
-        RequestStatus status = requestStatus(operation);
+        RequestStatus status = lookUpRequestStatus(operation);
         return (status == RequestStatus.DONE || status == RequestStatus.TYPE_MISMATCH)
                 && NoOpRecordCodec.isNoOp(cachedResult);
     }
@@ -235,7 +237,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
      *
      * @return 0 if the last operation changed the state, or if {@link #replayOrReject} handled it
      */
-    public long noOpRecord(long operation, OperationOutcome outcome) {
+    public long encodeNoOpRecord(long operation, OperationOutcome outcome) {
         if (!wasLastOperationExecuted || outcome.applied()) {
             return 0;
         }
@@ -244,10 +246,10 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     /**
-     * Like {@link #noOpRecord}, but for an operation that was refused before execution. The record matches a retry of
+     * Like {@link #encodeNoOpRecord}, but for an operation that was refused before execution. The record matches a retry of
      * any operation type.
      */
-    public long refusalRecord(long operation, OperationOutcome outcome) {
+    public long encodeRefusalRecord(long operation, OperationOutcome outcome) {
         writer.collect(outcome, recorder.begin(NoOpRecordCodec.ANY_TYPE, OperationResultSink.NONE));
         return noOps.encode(operation, NoOpRecordCodec.ANY_TYPE, outcome, writer);
     }
@@ -259,7 +261,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         usedBytes.add(session.usedBytes());
     }
 
-    private void link(IdempotencySession session) {
+    private void linkAsMostRecent(IdempotencySession session) {
         IdempotencySession last = mostRecentlyUsed;
         session.older = last;
         session.newer = null;
@@ -304,7 +306,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     @Override
-    public long advance(long limit, long sequence, long now) {
+    public long fireDueTimers(long limit, long sequence, long now) {
         long expired = 0;
         while (expired < limit && nextDeadline() <= now) {
             IdempotencySession first = leastRecentlyUsed;
@@ -325,11 +327,11 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     @Override
     public void restore(long item, int length) {
-        byte[] id = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+        byte[] id = RawMemory.toArray(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item));
         if (id.length != IdempotencySessionId.BYTES) {
             throw new IllegalStateException("a session id in a shard image has " + id.length + " bytes");
         }
-        IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().of(item), slab);
+        IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().wrap(item), slab);
         if (table.find(session.idHigh, session.idLow) != null) {
             throw new IllegalStateException("a session occurs twice in a shard image");
         }
@@ -346,7 +348,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         leastRecentlyUsed = null;
         mostRecentlyUsed = null;
         for (IdempotencySession session : all) {
-            link(session);
+            linkAsMostRecent(session);
         }
     }
 
@@ -364,7 +366,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     public long digest(ShardDigestRange range) {
         long digest = table.size();
         for (IdempotencySession session = leastRecentlyUsed; session != null; session = session.newer) {
-            digest = range.contains(session.idLow) ? session.digest(digest) : digest;
+            digest = range.containsItem(session.idLow) ? session.digest(digest) : digest;
         }
         return digest;
     }
@@ -375,7 +377,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         leastRecentlyUsed = null;
         mostRecentlyUsed = null;
         currentSession = null;
-        var _ = slab.takeAll().freePages(Integer.MAX_VALUE);
+        var _ = slab.detachAll().freePages(Integer.MAX_VALUE);
         usedBytes.reset();
         count.reset();
     }

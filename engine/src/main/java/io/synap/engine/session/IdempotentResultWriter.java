@@ -37,8 +37,8 @@ final class IdempotentResultWriter {
         if (dataKind == IdempotentResult.DISCARDED || (outcome.count() == 0 && dataKind == IdempotentResult.NOTHING)) {
             return;
         }
-        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
-        long start = buffer.ensure(4 + (long) RUN_BYTES_MAX * outcome.count() + resultSink.length(), 0);
+        buffer.releaseIfLargerThan(RETAINED_BUFFER_BYTES_MAX);
+        long start = buffer.ensureCapacity(4 + (long) RUN_BYTES_MAX * outcome.count() + resultSink.length(), 0);
         RawMemory.putInt(start, outcome.count());
         long end = putItems(start + 4, outcome);
         if (end == 0 || end - start + resultSink.length() > IdempotencyLimits.RESULT_BYTES_MAX) {

@@ -51,21 +51,21 @@ final class NoOpRecordCodec {
         ErrorCode rejection = outcome.rejection();
         byte[] error = (rejection == null ? "" : rejection.name()).getBytes(StandardCharsets.US_ASCII);
         int length = writer.length() + error.length;
-        long number = IdempotencyHeader.number(operation);
+        long number = IdempotencyHeader.requestNumber(operation);
         int part = IdempotencyHeader.part(operation);
-        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
-        long target = buffer.ensure((long) EncodedOperation.PREFIX_BYTES_MAX + length, 0);
+        buffer.releaseIfLargerThan(RETAINED_BUFFER_BYTES_MAX);
+        long target = buffer.ensureCapacity((long) EncodedOperation.PREFIX_BYTES_MAX + length, 0);
         long withoutHeader = target + IdempotencyHeader.BYTES;
         long value = EncodedOperation.putPrefix(
                 withoutHeader, OperationType.REMEMBER, OperationFlags.HAS_ARGUMENT, 0, length, 0, MARK | (type & 0xff));
         RawMemory.putInt(value, writer.length());
         writer.write(value, type, number, part, outcome);
         RawMemory.copy(error, 0, value + writer.length(), error.length);
-        IdempotencyHeader.copy(
+        IdempotencyHeader.copyWithHeader(
                 withoutHeader,
                 target,
-                IdempotencyHeader.high(operation),
-                IdempotencyHeader.low(operation),
+                IdempotencyHeader.sessionIdHigh(operation),
+                IdempotencyHeader.sessionIdLow(operation),
                 number,
                 IdempotencyHeader.answeredBelow(operation),
                 part);

@@ -31,7 +31,7 @@ final class RecordingResultSink implements OperationResultSink {
 
     /** Starts recording an operation of this type. */
     RecordingResultSink begin(byte type, OperationResultSink sink) {
-        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
+        buffer.releaseIfLargerThan(RETAINED_BUFFER_BYTES_MAX);
         returnsEntries = OperationType.isKeyOperation(type);
         returnsEvents = type == OperationType.ROOM_APPEND;
         returnsReply = type == OperationType.REMEMBER;
@@ -87,18 +87,19 @@ final class RecordingResultSink implements OperationResultSink {
             kind = IdempotentResult.DISCARDED;
             return;
         }
-        usedBytes = KeyValueEntry.BARE_HEAD_BYTES + length;
-        long target = buffer.ensure(usedBytes, 0);
-        KeyValueEntry.copyValue(entry, 0, length, KeyValueEntry.putBare(target, KeyValueEntry.version(entry), length));
+        usedBytes = KeyValueEntry.KEYLESS_HEADER_BYTES + length;
+        long target = buffer.ensureCapacity(usedBytes, 0);
+        KeyValueEntry.copyValue(
+                entry, 0, length, KeyValueEntry.putKeylessHeader(target, KeyValueEntry.version(entry), length));
         kind = IdempotentResult.ENTRY;
     }
 
     private void recordReply(long operation) {
         int length = EncodedOperation.valueLength(operation);
         usedBytes = Integer.BYTES + length;
-        long target = buffer.ensure(usedBytes, 0);
+        long target = buffer.ensureCapacity(usedBytes, 0);
         RawMemory.putInt(target, length);
-        RawMemory.copy(EncodedOperation.value(operation), target + Integer.BYTES, length);
+        RawMemory.copy(EncodedOperation.valueAddress(operation), target + Integer.BYTES, length);
         kind = IdempotentResult.REPLY;
     }
 
@@ -107,7 +108,7 @@ final class RecordingResultSink implements OperationResultSink {
             kind = IdempotentResult.DISCARDED;
             return;
         }
-        long start = buffer.ensure(usedBytes + 2L * Varint.BYTES_MAX, usedBytes);
+        long start = buffer.ensureCapacity(usedBytes + 2L * Varint.BYTES_MAX, usedBytes);
         long at = Varint.putSigned(start + usedBytes, StoredStreamEvent.idMillis(event) - lastIdMillis);
         at = Varint.putSigned(at, StoredStreamEvent.idNumber(event) - lastIdNumber);
         usedBytes = (int) (at - start);

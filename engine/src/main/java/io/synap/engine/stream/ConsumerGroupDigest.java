@@ -20,7 +20,7 @@ final class ConsumerGroupDigest {
             config.deliveriesMax(),
             config.backoffMinMillis(),
             config.backoffMaxMillis(),
-            config.protectsEvents() ? 1 : 0,
+            config.retainsUnprocessed() ? 1 : 0,
             config.deadLettersMax(),
             config.pendingMax(),
             config.keepsDeadLetters() ? 1 : 0,
@@ -62,7 +62,7 @@ final class ConsumerGroupDigest {
 
         @Override
         public boolean pending(long pending) {
-            if (!range.contains(PendingStreamEntry.offset(pending))) {
+            if (!range.containsItem(PendingStreamEntry.offset(pending))) {
                 return true;
             }
             GroupConsumer holder = group.holder(pending);

@@ -81,7 +81,7 @@ final class ConsumerGroupImageCodec {
         group.redrive = item.getByte() == 0 ? null : RedriveJob.read(item);
         for (int remainingConsumers = item.getInt(); remainingConsumers > 0; remainingConsumers--) {
             int number = item.getInt();
-            GroupConsumer consumer = new GroupConsumer(item.array(), number, item.getLong());
+            GroupConsumer consumer = new GroupConsumer(item.getByteArray(), number, item.getLong());
             consumer.activeMillis = item.getLong();
             group.addConsumer(consumer);
         }
@@ -104,8 +104,8 @@ final class ConsumerGroupImageCodec {
         PendingStreamEntry.setRedrive(entry, item.getInt());
         PendingStreamEntry.setState(entry, item.getByte());
         PendingStreamEntry.setReason(entry, item.getByte());
-        long failures = item.bytes();
-        int length = item.bytesLength();
+        long failures = item.nextBytesAddress();
+        int length = item.lastBytesLength();
         if (length > DeliveryFailureHistory.BYTES_MAX
                 || (length > 0 && length != DeliveryFailureHistory.bytes(failures))) {
             throw new IllegalStateException("the failures of a pending event are malformed");
@@ -127,7 +127,7 @@ final class ConsumerGroupImageCodec {
                 .putInt(config.deliveriesMax())
                 .putLong(config.backoffMinMillis())
                 .putLong(config.backoffMaxMillis())
-                .putByte(SharedGroupOperationCodec.protection(config))
+                .putByte(SharedGroupOperationCodec.retentionCode(config))
                 .putInt(config.deadLettersMax())
                 .putInt(config.pendingMax());
     }
@@ -152,7 +152,7 @@ final class ConsumerGroupImageCodec {
         @Override
         public void write(PagedIndex.Page page, ShardImageBuffer target) {
             ShardImageItemWriter body = begin(target, type(), group);
-            for (int slot = 0; slot < page.slots(); slot++) {
+            for (int slot = 0; slot < page.slotCount(); slot++) {
                 long entry = page.block(slot);
                 if (entry != 0) {
                     write(entry, body);

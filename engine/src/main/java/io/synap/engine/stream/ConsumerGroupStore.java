@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * positioned after the group name. After a change, the store reschedules the group's deadline, and notifies the room if
  * the offset that the group protects from retention has moved.
  *
- * <p>{@link #advance} expires leases, ends redelivery delays and continues redrives. A group's number depends only on
+ * <p>{@link #fireDueTimers} expires leases, ends redelivery delays and continues redrives. A group's number depends only on
  * the groups that exist at its creation, so timers with equal deadlines fire in the same order on every replica.
  *
  * <p>A removed group leaves the state at once. Its pending entries are freed incrementally when no shard image reads
@@ -73,13 +73,13 @@ final class ConsumerGroupStore {
     /**
      * Creates an empty store.
      *
-     * @param usage receives each change of the used bytes
+     * @param usedBytesListener receives each change of the used bytes
      */
-    ConsumerGroupStore(DataTypeStore.ShardResources parts, ShardStreamStore rooms, LongConsumer usage) {
+    ConsumerGroupStore(DataTypeStore.ShardResources resources, ShardStreamStore rooms, LongConsumer usedBytesListener) {
         this.rooms = rooms;
-        this.units = parts.units();
-        this.hashSeed = parts.hashSeed();
-        this.memory = new ConsumerGroupMemory(parts.pool(), usage);
+        this.units = resources.units();
+        this.hashSeed = resources.hashSeed();
+        this.memory = new ConsumerGroupMemory(resources.pool(), usedBytesListener);
         this.schedule = new OrderedIndex(memory.indexes);
         this.ackExecutor = new GroupAckExecutor(rooms, body);
         this.adminExecutor = new GroupAdminExecutor(this, rooms, body);
@@ -95,10 +95,10 @@ final class ConsumerGroupStore {
 
     /** Executes an operation on a group. */
     void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
-        StreamRoom room = rooms.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        body.of(operation);
-        long name = body.bytes();
-        int nameLength = body.bytesLength();
+        StreamRoom room = rooms.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
+        body.wrap(operation);
+        long name = body.nextBytesAddress();
+        int nameLength = body.lastBytesLength();
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.SHARED_CREATE) {
             adminExecutor.create(operation, room, name, nameLength, sequence, now, outcome);
@@ -128,14 +128,14 @@ final class ConsumerGroupStore {
 
     /**
      * Returns the bytes that creating a group or consumer would add; 0 for other operations. Pending entries are not
-     * counted, because {@link #throttle} limits them.
+     * counted, because {@link #throttleAndAdmit} limits them.
      */
     long growth(long operation) {
         int roomLength = EncodedOperation.keyLength(operation);
-        StreamRoom room = rooms.find(EncodedOperation.key(operation), roomLength);
-        body.of(operation);
-        long name = body.bytes();
-        int nameLength = body.bytesLength();
+        StreamRoom room = rooms.find(EncodedOperation.keyAddress(operation), roomLength);
+        body.wrap(operation);
+        long name = body.nextBytesAddress();
+        int nameLength = body.lastBytesLength();
         if (EncodedOperation.type(operation) == OperationType.SHARED_CREATE) {
             long growth = adminExecutor.growth(room, name, nameLength);
             return room != null || growth == 0 ? growth : growth + StreamRoom.OVERHEAD_BYTES + roomLength;
@@ -143,8 +143,8 @@ final class ConsumerGroupStore {
         SharedConsumerGroup group = find(room, name, nameLength);
         boolean createsConsumer = EncodedOperation.type(operation) == OperationType.SHARED_CREATE_CONSUMER
                 && group != null
-                && group.consumer(body.bytes(), body.bytesLength()) == null;
-        return createsConsumer ? SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) body.bytesLength() : 0;
+                && group.consumer(body.nextBytesAddress(), body.lastBytesLength()) == null;
+        return createsConsumer ? SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) body.lastBytesLength() : 0;
     }
 
     /**
@@ -153,9 +153,9 @@ final class ConsumerGroupStore {
      *
      * @param period identifies the period of memory pressure; each period gets its own throttle
      */
-    boolean throttle(long operation, long period) {
-        StreamRoom room = rooms.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        SharedConsumerGroup group = find(room, body.of(operation).bytes(), body.bytesLength());
+    boolean throttleAndAdmit(long operation, long period) {
+        StreamRoom room = rooms.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
+        SharedConsumerGroup group = find(room, body.wrap(operation).nextBytesAddress(), body.lastBytesLength());
         if (group == null) {
             return true;
         }
@@ -181,12 +181,12 @@ final class ConsumerGroupStore {
             case OperationType.SHARED_CREATE_CONSUMER -> adminExecutor.createConsumer(group, now, outcome);
             case OperationType.SHARED_DELETE_CONSUMER -> adminExecutor.deleteConsumer(group, outcome);
             case OperationType.SHARED_READ -> readExecutor.read(group, now, outcome, sink);
-            case OperationType.SHARED_REREAD -> readExecutor.reread(group, now, outcome, sink);
+            case OperationType.SHARED_REREAD -> readExecutor.rereadOwnPending(group, now, outcome, sink);
             case OperationType.SHARED_CLAIM -> claimExecutor.claim(group, now, outcome, sink);
             case OperationType.SHARED_AUTO_CLAIM -> claimExecutor.autoClaim(group, now, outcome, sink);
-            case OperationType.SHARED_ACK -> ackExecutor.ack(group, now, outcome, sink);
-            case OperationType.SHARED_NACK -> ackExecutor.nack(group, now, outcome);
-            case OperationType.SHARED_EXTEND -> ackExecutor.extend(group, now, outcome);
+            case OperationType.SHARED_ACK -> ackExecutor.executeAck(group, now, outcome, sink);
+            case OperationType.SHARED_NACK -> ackExecutor.executeNack(group, now, outcome);
+            case OperationType.SHARED_EXTEND -> ackExecutor.executeExtend(group, now, outcome);
             case OperationType.SHARED_REDRIVE -> deadLetterExecutor.redrive(group, now, outcome);
             case OperationType.SHARED_CONTROL_REDRIVE -> deadLetterExecutor.control(group, now);
             case OperationType.SHARED_PURGE -> deadLetterExecutor.purge(group, outcome);
@@ -198,7 +198,7 @@ final class ConsumerGroupStore {
      * Returns the event to deliver. If the event is sealed (its fields were moved to a history file), this is the
      * complete copy that was {@linkplain ShardHistory#stage staged} in memory before the operation.
      */
-    long staged(long event) {
+    long eventWithFields(long event) {
         return rooms.historyFiles.fieldReader.staged(event);
     }
 
@@ -213,12 +213,12 @@ final class ConsumerGroupStore {
             rooms.notifyReady(group.room);
         }
         if (group.protectedOffset() != previousProtectedOffset) {
-            rooms.onProtectionChanged(group.room);
+            rooms.reapplyRetention(group.room);
         }
     }
 
     private void reschedule(SharedConsumerGroup group) {
-        long deadline = group.deadline();
+        long deadline = group.nextDeadline();
         if (deadline != group.scheduledDeadline) {
             unschedule(group);
             group.scheduledDeadline = deadline;
@@ -249,7 +249,7 @@ final class ConsumerGroupStore {
     }
 
     /** Processes at most this many due timers; returns how many. */
-    long advance(long limit, long now) {
+    long fireDueTimers(long limit, long now) {
         long processed = 0;
         while (processed < limit && schedule.firstMajor() <= now) {
             SharedConsumerGroup group = groups.get((int) schedule.firstMinor());
@@ -276,7 +276,7 @@ final class ConsumerGroupStore {
         groups.put(group.number, group);
         count = groups.size();
         units.add(group);
-        groupsOf(room).add(group);
+        getOrCreateRoomGroups(room).add(group);
         memory.addUsedBytes(SharedConsumerGroup.OVERHEAD_BYTES + (long) name.length);
         return group;
     }
@@ -285,7 +285,7 @@ final class ConsumerGroupStore {
         return new SharedConsumerGroup(room, name, number, config, memory, units, hashSeed);
     }
 
-    RoomConsumerGroups groupsOf(StreamRoom room) {
+    RoomConsumerGroups getOrCreateRoomGroups(StreamRoom room) {
         RoomConsumerGroups roomGroups = room.groups;
         if (roomGroups == null) {
             roomGroups = new RoomConsumerGroups(room, hashSeed);
@@ -334,11 +334,11 @@ final class ConsumerGroupStore {
     }
 
     private void delete(SharedConsumerGroup group) {
-        RoomConsumerGroups roomGroups = groupsOf(group.room);
-        remove(group);
+        RoomConsumerGroups roomGroups = getOrCreateRoomGroups(group.room);
+        retire(group);
         roomGroups.remove(group);
-        if (group.config.protectsEvents()) {
-            rooms.onProtectionChanged(group.room);
+        if (group.config.retainsUnprocessed()) {
+            rooms.reapplyRetention(group.room);
         }
         // Clients that wait for the group must learn that it was removed.
         rooms.notifyReady(group.room);
@@ -348,14 +348,14 @@ final class ConsumerGroupStore {
     void onRoomRemoved(StreamRoom room) {
         RoomConsumerGroups roomGroups = room.groups;
         if (roomGroups != null) {
-            roomGroups.all().forEach(this::remove);
+            roomGroups.all().forEach(this::retire);
             roomGroups.clear();
             room.groups = null;
         }
     }
 
     /** Removes a group from the state; its pending events are freed in small steps. */
-    private void remove(SharedConsumerGroup group) {
+    private void retire(SharedConsumerGroup group) {
         units.beforeChange(group);
         units.remove(group);
         unschedule(group);
@@ -381,7 +381,7 @@ final class ConsumerGroupStore {
 
     /** Reads an item's group number. Returns {@code numberOverride} instead, unless that is 0. */
     private int readGroupNumber(long item, int numberOverride) {
-        int storedNumber = body.of(item).getInt();
+        int storedNumber = body.wrap(item).getInt();
         return numberOverride == 0 ? storedNumber : numberOverride;
     }
 
@@ -392,7 +392,7 @@ final class ConsumerGroupStore {
      */
     void restoreGroup(StreamRoom room, long item, int numberOverride) {
         int number = readGroupNumber(item, numberOverride);
-        byte[] name = body.array();
+        byte[] name = body.getByteArray();
         PartlyRestoredGroup partialGroup = restoring.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
         SharedConsumerGroup group = newGroup(room, name, number, SharedGroupOperationCodec.readConfig(body));
         if (partialGroup.group != null || number <= 0) {
@@ -419,7 +419,7 @@ final class ConsumerGroupStore {
             }
             groups.put(group.number, group);
             units.add(group);
-            groupsOf(group.room).add(group);
+            getOrCreateRoomGroups(group.room).add(group);
             memory.addUsedBytes(SharedConsumerGroup.OVERHEAD_BYTES + (long) group.name().length);
             for (GroupConsumer consumer : group.consumers()) {
                 memory.addUsedBytes(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) consumer.name().length);

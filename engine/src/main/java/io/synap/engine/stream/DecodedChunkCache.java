@@ -50,7 +50,8 @@ final class DecodedChunkCache {
     }
 
     private StreamEventChunk decode(StreamRoom room, SealedHistoryFile file, int chunkIndex) {
-        StreamEventChunk chunk = new StreamEventChunk(room, file.baseOffset(chunkIndex), /* retained= */ false);
+        StreamEventChunk chunk =
+                new StreamEventChunk(room, file.baseOffset(chunkIndex), /* holdsRetainedDeadLetters= */ false);
         chunk.historyFile = file;
         // Only two block sizes are used, so that the slab needs few pages.
         int capacity = file.count(chunkIndex) <= 64 ? 64 : StreamEventChunk.EVENTS_MAX;
@@ -62,7 +63,7 @@ final class DecodedChunkCache {
                 long event = chunk.reserve(slab, length, reader.offset, reader.millis);
                 StoredStreamEvent.putHeader(event, flags, reader.number, reader.time(), reader.appendPosition());
                 // Marks the field count as unknown, so that reading it fails.
-                RawMemory.putByte(event + FIELD_COUNT_OFFSET, (byte) (StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
+                RawMemory.putByte(event + FIELD_COUNT_OFFSET, (byte) (StoredStreamEvent.STORED_FIELD_COUNT_MAX + 1));
                 SealedEventReference.write(event, file, reader.position, reader.length, reader.index);
                 chunk.commit(event);
             }

@@ -74,7 +74,7 @@ final class EventCorrelationIndex {
     }
 
     /**
-     * Passes events whose field equals the id to the sink, see {@link ShardStreamStore#correlated}. It merges the
+     * Passes events whose field equals the id to the sink, see {@link ShardStreamStore#findByCorrelationId}. It merges the
      * matches in memory with the sealed ones (those in history files) by append position, which orders the events of
      * all rooms in the shard.
      *

@@ -33,8 +33,8 @@ final class GroupAckExecutor {
         this.body = body;
     }
 
-    boolean ack(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
-        boolean wasFull = group.isFull();
+    boolean executeAck(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
+        boolean wasFull = group.isAtPendingLimit();
         long successCount = 0;
         while (body.hasMore()) {
             long entry = readTarget(group, /* mustBeLeased= */ false);
@@ -54,10 +54,10 @@ final class GroupAckExecutor {
         return successCount > 0;
     }
 
-    boolean nack(SharedConsumerGroup group, long now, OperationOutcome outcome) {
+    boolean executeNack(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         Retry retry = SharedGroupOperationCodec.readRetry(body);
-        long error = body.bytes();
-        int errorLength = body.bytesLength();
+        long error = body.nextBytesAddress();
+        int errorLength = body.lastBytesLength();
         long successCount = 0;
         while (body.hasMore()) {
             long entry = readTarget(group, /* mustBeLeased= */ true);
@@ -92,18 +92,18 @@ final class GroupAckExecutor {
 
     /** Releases an event without counting its delivery, see {@link DeliveryFailureKind#RETURNED}. */
     static void releaseUnprocessed(SharedConsumerGroup group, long entry) {
-        group.pendingEntries.release(entry);
+        group.pendingEntries.makeAvailable(entry);
         PendingStreamEntry.setDeliveries(entry, Math.max(0, PendingStreamEntry.deliveries(entry) - 1));
     }
 
-    boolean extend(SharedConsumerGroup group, long now, OperationOutcome outcome) {
+    boolean executeExtend(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         long leaseEnd = group.leaseEnd(now, body.getLong());
         long successCount = 0;
         while (body.hasMore()) {
             long entry = readTarget(group, /* mustBeLeased= */ true);
             outcome.addItem(targetError, entry == 0 ? -1 : leaseEnd);
             if (entry != 0) {
-                group.pendingEntries.extend(entry, leaseEnd);
+                group.pendingEntries.setLeaseDeadline(entry, leaseEnd);
                 successCount++;
             }
         }
@@ -114,7 +114,7 @@ final class GroupAckExecutor {
     /**
      * Reads the next target of the operation and returns the address of its pending entry. A target is an event id
      * (milliseconds and sequence), an offset (followed by 0), or a receipt (offset and delivery number). Returns 0 and
-     * sets {@code refusal} if it may not be settled.
+     * sets {@link #targetError} if it may not be settled.
      */
     private long readTarget(SharedConsumerGroup group, boolean mustBeLeased) {
         int kind = body.getByte();
@@ -142,7 +142,7 @@ final class GroupAckExecutor {
     /** Acknowledges an event and removes its pending entry. */
     void acknowledge(SharedConsumerGroup group, long entry) {
         group.counters.acked++;
-        RedriveJob job = jobOf(group, entry);
+        RedriveJob job = redriveJobOf(group, entry);
         if (job != null) {
             job.recordSuccess();
         }
@@ -156,7 +156,7 @@ final class GroupAckExecutor {
             group.counters.expired++;
             handleFailedDelivery(group, entry, now, DeliveryFailureHistory.LEASE_EXPIRED, 0, 0, BACKOFF);
         } else {
-            release(group, entry);
+            releaseAndWakeReaders(group, entry);
         }
     }
 
@@ -183,7 +183,7 @@ final class GroupAckExecutor {
             if (delayMillis > 0) {
                 group.pendingEntries.delay(entry, now + delayMillis);
             } else {
-                release(group, entry);
+                releaseAndWakeReaders(group, entry);
             }
         }
     }
@@ -205,18 +205,18 @@ final class GroupAckExecutor {
         };
     }
 
-    private void release(SharedConsumerGroup group, long entry) {
-        group.pendingEntries.release(entry);
+    private void releaseAndWakeReaders(SharedConsumerGroup group, long entry) {
+        group.pendingEntries.makeAvailable(entry);
         rooms.notifyReady(group.room);
     }
 
     /** Makes an event a dead letter, if the group keeps any. */
     void deadLetter(SharedConsumerGroup group, long entry, DeathReason reason, long now) {
-        if (group.isFull()) {
+        if (group.isAtPendingLimit()) {
             rooms.notifyReady(group.room);
         }
         group.counters.deadLettered++;
-        RedriveJob job = jobOf(group, entry);
+        RedriveJob job = redriveJobOf(group, entry);
         if (job != null) {
             var _ = job.recordDeadLetter();
         }
@@ -226,15 +226,15 @@ final class GroupAckExecutor {
             group.pendingEntries.remove(entry);
             return;
         }
-        group.pendingEntries.deadLetter(entry, reason, now);
+        group.pendingEntries.moveToDeadLetters(entry, reason, now);
         for (int i = 0; i < EVICTED_PER_DEAD_LETTER && group.deadLetterCount() > deadLettersMax; i++) {
             group.counters.dropped++;
-            group.pendingEntries.removeDeadLetter(group.deadLetter(group.pendingEntries.deadLetters.ceiling(0)));
+            group.pendingEntries.removeDeadLetter(group.deadLetterAt(group.pendingEntries.deadLetters.ceiling(0)));
         }
     }
 
     /** Returns the group's redrive job if it redrove this event, otherwise null. */
-    private static @Nullable RedriveJob jobOf(SharedConsumerGroup group, long entry) {
+    private static @Nullable RedriveJob redriveJobOf(SharedConsumerGroup group, long entry) {
         RedriveJob job = group.redrive;
         return job != null && PendingStreamEntry.redrive(entry) == job.number() ? job : null;
     }

@@ -65,9 +65,9 @@ final class GroupAdminExecutor {
         seek(group, request.start());
         group.entriesRead = request.entriesRead();
         group.deliveryCounter = request.lastDelivery();
-        if (request.config().protectsEvents()) {
+        if (request.config().retainsUnprocessed()) {
             // This group keeps retention from removing events that it has not acknowledged.
-            rooms.onProtectionChanged(room);
+            rooms.reapplyRetention(room);
         }
         outcome.markApplied(sequence);
     }
@@ -115,7 +115,7 @@ final class GroupAdminExecutor {
     private static void seek(SharedConsumerGroup group, Start start) {
         StreamRoom room = group.room;
         switch (start) {
-            case Start.AfterId id -> seekAfterId(group, id.millis(), id.number());
+            case Start.AfterId id -> seekAfterId(group, id.millis(), id.sequence());
             case Start.First ignored -> seekAfterId(group, 0, 0);
             case Start.Last ignored -> {
                 group.lastIdMillis = room.lastIdMillis();
@@ -172,8 +172,8 @@ final class GroupAdminExecutor {
     }
 
     boolean createConsumer(SharedConsumerGroup group, long now, OperationOutcome outcome) {
-        long name = body.bytes();
-        int nameLength = body.bytesLength();
+        long name = body.nextBytesAddress();
+        int nameLength = body.lastBytesLength();
         int consumersMax = body.getInt();
         if (group.consumer(name, nameLength) != null) {
             return false;
@@ -188,8 +188,8 @@ final class GroupAdminExecutor {
      * The outcome reports how many were processed and how many remain.
      */
     boolean deleteConsumer(SharedConsumerGroup group, OperationOutcome outcome) {
-        long name = body.bytes();
-        GroupConsumer consumer = group.consumer(name, body.bytesLength());
+        long name = body.nextBytesAddress();
+        GroupConsumer consumer = group.consumer(name, body.lastBytesLength());
         int releaseMode = body.getByte();
         int itemsMax = body.getInt();
         if (consumer == null) {
@@ -205,7 +205,7 @@ final class GroupAdminExecutor {
             if (releaseMode == SharedGroupOperationCodec.RELEASES) {
                 GroupAckExecutor.releaseUnprocessed(group, entry);
             } else if (releaseMode == SharedGroupOperationCodec.RELEASES_COUNTED) {
-                group.pendingEntries.release(entry);
+                group.pendingEntries.makeAvailable(entry);
             } else {
                 group.pendingEntries.remove(entry);
             }

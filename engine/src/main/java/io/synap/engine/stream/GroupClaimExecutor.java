@@ -24,20 +24,20 @@ final class GroupClaimExecutor {
     private static final int SCANNED_MAX = 10_000;
 
     /**
-     * The options of XCLAIM.
+     * The options of XCLAIM, in their encoded order.
      *
      * @param deliveredAt the delivery time to record; negative for the current time
      * @param deliveries the delivery count to set; negative to count as usual
-     * @param lastMillis with {@code lastNumber}, the id of the LASTID option
+     * @param lastIdMillis with {@code lastIdNumber}, the id of the LASTID option
      */
     record Arguments(
-            long idleMillis,
+            long idleMillisMin,
             long deliveredAt,
             long deliveries,
             boolean force,
             boolean justIds,
-            long lastMillis,
-            long lastNumber,
+            long lastIdMillis,
+            long lastIdNumber,
             int consumersMax) {
         static Arguments read(OperationBodyReader body) {
             return new Arguments(
@@ -61,7 +61,7 @@ final class GroupClaimExecutor {
     private long consumerName;
     private int consumerNameLength;
     private int consumersMax;
-    private long idleMillis;
+    private long idleMillisMin;
     private boolean justIds;
     private @Nullable GroupConsumer consumer;
 
@@ -75,8 +75,8 @@ final class GroupClaimExecutor {
     }
 
     private void begin(SharedConsumerGroup group, long now) {
-        consumerName = body.bytes();
-        consumerNameLength = body.bytesLength();
+        consumerName = body.nextBytesAddress();
+        consumerNameLength = body.lastBytesLength();
         changed = false;
         consumer = group.consumer(consumerName, consumerNameLength);
         if (consumer != null) {
@@ -90,13 +90,14 @@ final class GroupClaimExecutor {
         Arguments claim = Arguments.read(body);
         long deliveredAt = claim.deliveredAt() < 0 ? now : Math.min(claim.deliveredAt(), now);
         long deliveries = claim.deliveries();
-        idleMillis = claim.idleMillis();
+        idleMillisMin = claim.idleMillisMin();
         justIds = claim.justIds();
         consumersMax = claim.consumersMax();
-        advanceLastId(group, claim.lastMillis(), claim.lastNumber());
+        advanceLastId(group, claim.lastIdMillis(), claim.lastIdNumber());
         long claimed = 0;
         while (body.hasMore()) {
-            long offset = claimableOffset(group, body.getLong(), body.getLong(), claim.force(), now);
+            // Each requested id is encoded as its milliseconds and its sequence number.
+            long offset = resolveClaimOrDeadLetter(group, body.getLong(), body.getLong(), claim.force(), now);
             if (offset < 0) {
                 continue;
             }
@@ -110,7 +111,7 @@ final class GroupClaimExecutor {
             long entry = existing == 0 ? group.pendingEntries.add(group.room.event(offset)) : existing;
             int deliveryCount =
                     deliveries >= 0 ? (int) Math.min(deliveries, Integer.MAX_VALUE) : nextDeliveryCount(entry);
-            assign(group, entry, claimer, deliveredAt, deliveryCount, now, sink);
+            leaseAndEmit(group, entry, claimer, deliveredAt, deliveryCount, now, sink);
             claimed++;
         }
         outcome.setNumber(claimed);
@@ -118,9 +119,9 @@ final class GroupClaimExecutor {
     }
 
     /** Advances the group's last delivered id to this id, if that is greater. */
-    private void advanceLastId(SharedConsumerGroup group, long millis, long number) {
-        if (EventId.compare(millis, number, group.lastIdMillis, group.lastIdNumber) > 0) {
-            GroupAdminExecutor.seekAfterId(group, millis, number);
+    private void advanceLastId(SharedConsumerGroup group, long idMillis, long idNumber) {
+        if (EventId.compare(idMillis, idNumber, group.lastIdMillis, group.lastIdNumber) > 0) {
+            GroupAdminExecutor.seekAfterId(group, idMillis, idNumber);
             changed = true;
         }
     }
@@ -130,11 +131,12 @@ final class GroupClaimExecutor {
      * idle long enough; any other event needs {@code force}. As a side effect, a pending entry whose event no longer
      * exists is dead-lettered.
      */
-    private long claimableOffset(SharedConsumerGroup group, long millis, long number, boolean force, long now) {
+    private long resolveClaimOrDeadLetter(
+            SharedConsumerGroup group, long idMillis, long idNumber, boolean force, long now) {
         StreamRoom room = group.room;
-        long entry = group.pendingEntries.findById(millis, number);
-        long offset = room.ceilingOfId(millis, number);
-        boolean exists = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
+        long entry = group.pendingEntries.findById(idMillis, idNumber);
+        long offset = room.ceilingOfId(idMillis, idNumber);
+        boolean exists = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), idMillis, idNumber) == 0;
         // An event that was removed from the room may still be retained for the group.
         if (!exists && entry != 0 && group.event(entry) != 0) {
             offset = PendingStreamEntry.offset(entry);
@@ -146,7 +148,7 @@ final class GroupClaimExecutor {
             return -1;
         }
         boolean isClaimable = entry != 0
-                ? now - PendingStreamEntry.deliveredAt(entry) >= idleMillis
+                ? now - PendingStreamEntry.deliveredAt(entry) >= idleMillisMin
                 : force && group.pendingCount() < group.config.pendingMax();
         return isClaimable ? offset : -1;
     }
@@ -171,7 +173,7 @@ final class GroupClaimExecutor {
      * Leases the pending entry at this address to the claimer for the group's default lease time, and passes the
      * delivery to the sink.
      */
-    private void assign(
+    private void leaseAndEmit(
             SharedConsumerGroup group,
             long entry,
             GroupConsumer claimer,
@@ -189,8 +191,8 @@ final class GroupClaimExecutor {
         GroupEventDelivery.write(
                 scratch.address(),
                 GroupEventDelivery.EVENT,
-                // staged() returns the event with its fields, which were loaded beforehand if they are on disk.
-                justIds ? 0 : groupStore.staged(group.event(entry)),
+                // Fields that are on disk were loaded before the operation.
+                justIds ? 0 : groupStore.eventWithFields(group.event(entry)),
                 entry);
         sink.value(scratch.address());
     }
@@ -206,7 +208,8 @@ final class GroupClaimExecutor {
      */
     boolean autoClaim(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         begin(group, now);
-        idleMillis = body.getLong();
+        idleMillisMin = body.getLong();
+        // The start id is encoded as its milliseconds and its sequence number.
         long offset = group.pendingCeilingOfId(body.getLong(), body.getLong());
         int countLeft = body.getInt();
         long bytesLeft = body.getLong();
@@ -224,12 +227,12 @@ final class GroupClaimExecutor {
                 changed = true;
                 countLeft--;
             } else if (!PendingStreamEntry.isDelayed(entry)
-                    && now - PendingStreamEntry.deliveredAt(entry) >= idleMillis) {
+                    && now - PendingStreamEntry.deliveredAt(entry) >= idleMillisMin) {
                 GroupConsumer claimer = findOrCreateClaimer(group, now, outcome);
                 if (claimer == null) {
                     break;
                 }
-                assign(group, entry, claimer, now, nextDeliveryCount(entry), now, sink);
+                leaseAndEmit(group, entry, claimer, now, nextDeliveryCount(entry), now, sink);
                 claimed++;
                 countLeft--;
                 bytesLeft -= justIds ? 0 : StoredStreamEvent.fieldsLength(event);

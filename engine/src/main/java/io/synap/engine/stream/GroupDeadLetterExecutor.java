@@ -40,7 +40,7 @@ final class GroupDeadLetterExecutor {
     private boolean redriveOffsets(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
         long count = 0;
         for (long offset : selection.offsets()) {
-            long entry = offset < 0 ? 0 : group.deadLetter(offset);
+            long entry = offset < 0 ? 0 : group.deadLetterAt(offset);
             // The dead letter must exist, and its event must not have been removed from the stream.
             boolean canRedrive = entry != 0 && group.event(entry) != 0;
             outcome.addItem(canRedrive ? null : ErrorCode.EVENT_NOT_FOUND, offset);
@@ -78,8 +78,8 @@ final class GroupDeadLetterExecutor {
                 group.lastRedriveNumber,
                 filter.reason(),
                 filter.error().toArray(),
-                filter.diedFrom(),
-                filter.diedBefore(),
+                filter.deadLetteredFrom(),
+                filter.deadLetteredBefore(),
                 itemsMax,
                 perSecond,
                 now);
@@ -88,7 +88,7 @@ final class GroupDeadLetterExecutor {
 
     /** Cancels the running redrive job, or resumes it after its circuit breaker has paused it. */
     boolean control(SharedConsumerGroup group, long now) {
-        RedriveAction action = SharedGroupOperationCodec.readAction(body);
+        RedriveAction action = SharedGroupOperationCodec.readRedriveAction(body);
         RedriveJob job = group.redrive;
         if (job == null || !job.isActive()) {
             return false;
@@ -109,7 +109,7 @@ final class GroupDeadLetterExecutor {
         int scanned = 0;
         long offset = group.pendingEntries.deadLetters.ceiling(job.cursor());
         while (offset >= 0 && count < batchSize && scanned < SCANNED_PER_STEP) {
-            long entry = group.deadLetter(offset);
+            long entry = group.deadLetterAt(offset);
             if (matches(job, entry) && group.event(entry) != 0) {
                 group.pendingEntries.redriveDeadLetter(entry, job.number());
                 count++;
@@ -133,8 +133,8 @@ final class GroupDeadLetterExecutor {
     private static boolean matches(Selection.Matching filter, long entry, byte[] error) {
         long deadLetteredMillis = PendingStreamEntry.deadLetteredAt(entry);
         return (filter.reason() == 0 || filter.reason() == PendingStreamEntry.reasonCode(entry))
-                && deadLetteredMillis >= filter.diedFrom()
-                && (filter.diedBefore() == 0 || deadLetteredMillis < filter.diedBefore())
+                && deadLetteredMillis >= filter.deadLetteredFrom()
+                && (filter.deadLetteredBefore() == 0 || deadLetteredMillis < filter.deadLetteredBefore())
                 && DeliveryFailureHistory.errorContains(PendingStreamEntry.failures(entry), error);
     }
 
@@ -151,7 +151,7 @@ final class GroupDeadLetterExecutor {
             SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
         long count = 0;
         for (long offset : selection.offsets()) {
-            long entry = offset < 0 ? 0 : group.deadLetter(offset);
+            long entry = offset < 0 ? 0 : group.deadLetterAt(offset);
             outcome.addItem(entry != 0 ? null : ErrorCode.EVENT_NOT_FOUND, offset);
             if (entry != 0) {
                 group.pendingEntries.removeDeadLetter(entry);
@@ -176,7 +176,7 @@ final class GroupDeadLetterExecutor {
         long count = 0;
         long offset = group.pendingEntries.deadLetters.ceiling(fromOffset);
         for (int scanned = 0; offset >= 0 && scanned < itemsMax; scanned++) {
-            long entry = group.deadLetter(offset);
+            long entry = group.deadLetterAt(offset);
             if (matches(filter, entry, error)) {
                 group.pendingEntries.removeDeadLetter(entry);
                 count++;

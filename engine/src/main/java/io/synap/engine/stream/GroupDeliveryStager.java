@@ -51,7 +51,7 @@ final class GroupDeliveryStager {
      * ranges must be loaded first.
      */
     void stage(byte type, long now) {
-        GroupConsumer consumer = group.consumer(body.bytes(), body.bytesLength());
+        GroupConsumer consumer = group.consumer(body.nextBytesAddress(), body.lastBytesLength());
         switch (type) {
             case OperationType.SHARED_READ -> stageRead();
             case OperationType.SHARED_REREAD -> {
@@ -112,7 +112,7 @@ final class GroupDeliveryStager {
         countMax = read.countMax();
         bytesLeft = read.bytesMax();
         boolean noAck = read.noAck();
-        if (!noAck && group.availableCount() == 0 && group.isFull()) {
+        if (!noAck && group.availableCount() == 0 && group.isAtPendingLimit()) {
             return;
         }
         // A read first redelivers the pending events without a consumer, and then delivers new events.
@@ -155,7 +155,7 @@ final class GroupDeliveryStager {
 
     private void stageClaim(long now) {
         var claim = GroupClaimExecutor.Arguments.read(body);
-        long idleCutoffMillis = now - claim.idleMillis();
+        long idleCutoffMillis = now - claim.idleMillisMin();
         while (!claim.justIds() && body.hasMore()) {
             long millis = body.getLong();
             long number = body.getLong();

@@ -27,7 +27,7 @@ final class GroupDeliveryThrottle {
     }
 
     /**
-     * See {@link ShardStreamStore#throttle}.
+     * See {@link ShardStreamStore#throttleAndAdmit}.
      *
      * @param body positioned after the group's name
      */
@@ -35,7 +35,7 @@ final class GroupDeliveryThrottle {
         entriesMax = Math.min(entriesMax, entries() + GROWTH_MAX);
         long capacity = Math.max(0, entriesMax - entries());
         // Skips the consumer's name.
-        var _ = body.bytes();
+        var _ = body.nextBytesAddress();
         boolean admits = switch (type) {
             case OperationType.SHARED_READ -> admitsRead(GroupReadExecutor.Arguments.read(body), capacity);
             case OperationType.SHARED_CLAIM -> forcedCount(body) <= capacity;

@@ -26,10 +26,10 @@ final class GroupEntriesReadCalculator {
         if (room.length() == 0 || hasNoTombstones(room)) {
             return false;
         }
-        if (StoredStreamEvent.compareId(room.firstEvent(), room.removedIdMillis(), room.removedIdNumber()) > 0) {
+        if (StoredStreamEvent.compareId(room.firstEvent(), room.maxDeletedIdMillis(), room.maxDeletedIdNumber()) > 0) {
             return false;
         }
-        return EventId.compare(millis, number, room.removedIdMillis(), room.removedIdNumber()) <= 0;
+        return EventId.compare(millis, number, room.maxDeletedIdMillis(), room.maxDeletedIdNumber()) <= 0;
     }
 
     /** The number of events ever added with an id up to this one; {@link #UNKNOWN} if that is not known. */
@@ -47,7 +47,7 @@ final class GroupEntriesReadCalculator {
         }
         long first = room.firstEvent();
         if (hasNoTombstones(room)
-                || StoredStreamEvent.compareId(first, room.removedIdMillis(), room.removedIdNumber()) > 0) {
+                || StoredStreamEvent.compareId(first, room.maxDeletedIdMillis(), room.maxDeletedIdNumber()) > 0) {
             int toFirst = -StoredStreamEvent.compareId(first, millis, number);
             if (toFirst < 0) {
                 return added - room.length();
@@ -60,6 +60,6 @@ final class GroupEntriesReadCalculator {
     }
 
     private static boolean hasNoTombstones(StreamRoom room) {
-        return room.removedIdMillis() == 0 && room.removedIdNumber() == 0;
+        return room.maxDeletedIdMillis() == 0 && room.maxDeletedIdNumber() == 0;
     }
 }

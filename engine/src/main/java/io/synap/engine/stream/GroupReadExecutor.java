@@ -12,7 +12,7 @@ import io.synap.protocol.operation.OperationBodyReader;
  * native addresses, where 0 means absent. Confined to its shard's lock.
  *
  * <p>The fields of old events may be on disk. They are loaded (staged) before the operation, and
- * {@link ConsumerGroupStore#staged} returns the complete event.
+ * {@link ConsumerGroupStore#eventWithFields} returns the complete event.
  */
 final class GroupReadExecutor {
     /** The maximum number of removed events that one operation skips. */
@@ -47,14 +47,14 @@ final class GroupReadExecutor {
         this.body = body;
     }
 
-    private void begin(int countMax, long bytesMax) {
+    private void resetReadBudget(int countMax, long bytesMax) {
         countLeft = countMax;
         bytesLeft = bytesMax;
         deliveredCount = 0;
         skippedCount = 0;
     }
 
-    private boolean hasCapacity() {
+    private boolean hasReadBudget() {
         return countLeft > 0 && bytesLeft > 0 && skippedCount < SKIPPED_MAX;
     }
 
@@ -66,12 +66,12 @@ final class GroupReadExecutor {
 
     /** Delivers events that are available again, then new ones; returns whether anything changed. */
     boolean read(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
-        long name = body.bytes();
-        int nameLength = body.bytesLength();
+        long name = body.nextBytesAddress();
+        int nameLength = body.lastBytesLength();
         Arguments read = Arguments.read(body);
-        begin(read.countMax(), read.bytesMax());
+        resetReadBudget(read.countMax(), read.bytesMax());
         boolean noAck = read.noAck();
-        if (!noAck && group.availableCount() == 0 && group.isFull() && nextUndeliveredOffset(group) >= 0) {
+        if (!noAck && group.availableCount() == 0 && group.isAtPendingLimit() && nextUndeliveredOffset(group) >= 0) {
             // Events are waiting, but the group has reached its limit of pending entries.
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             outcome.setNumber(group.pendingCount());
@@ -84,7 +84,7 @@ final class GroupReadExecutor {
             return false;
         }
         long leaseEnd = group.leaseEnd(now, read.leaseMillis());
-        redeliver(group, consumer, noAck, leaseEnd, now, sink);
+        redeliverUnowned(group, consumer, noAck, leaseEnd, now, sink);
         deliverNew(group, consumer, noAck, leaseEnd, now, sink);
         if (deliveredCount > 0) {
             consumer.activeMillis = now;
@@ -94,7 +94,7 @@ final class GroupReadExecutor {
     }
 
     /** Delivers the pending events that no consumer holds, for example after a nack or an expired lease. */
-    private void redeliver(
+    private void redeliverUnowned(
             SharedConsumerGroup group,
             GroupConsumer consumer,
             boolean noAck,
@@ -102,7 +102,7 @@ final class GroupReadExecutor {
             long now,
             OperationResultSink sink) {
         long offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, 0);
-        while (offset >= 0 && hasCapacity()) {
+        while (offset >= 0 && hasReadBudget()) {
             long entry = group.pending(offset);
             long event = group.event(entry);
             if (event == 0) {
@@ -125,9 +125,9 @@ final class GroupReadExecutor {
     private void emitDelivery(long event, long entry, boolean noAck, boolean redelivered, OperationResultSink sink) {
         long delivery = scratch.address();
         if (noAck) {
-            GroupEventDelivery.writeNoAck(delivery, groupStore.staged(event));
+            GroupEventDelivery.writeNoAck(delivery, groupStore.eventWithFields(event));
         } else {
-            GroupEventDelivery.write(delivery, GroupEventDelivery.EVENT, groupStore.staged(event), entry);
+            GroupEventDelivery.write(delivery, GroupEventDelivery.EVENT, groupStore.eventWithFields(event), entry);
         }
         GroupEventDelivery.setRedelivered(delivery, redelivered);
         sink.value(delivery);
@@ -146,7 +146,7 @@ final class GroupReadExecutor {
             long now,
             OperationResultSink sink) {
         StreamRoom room = group.room;
-        while (hasCapacity() && (noAck || !group.isFull())) {
+        while (hasReadBudget() && (noAck || !group.isAtPendingLimit())) {
             long offset = nextUndeliveredOffset(group);
             if (offset < 0) {
                 return;
@@ -161,7 +161,7 @@ final class GroupReadExecutor {
             group.counters.delivered++;
             if (noAck) {
                 group.counters.acked++;
-                emitDelivery(event, /* block= */ 0, /* noAck= */ true, /* redelivered= */ false, sink);
+                emitDelivery(event, /* entry= */ 0, /* noAck= */ true, /* redelivered= */ false, sink);
             } else {
                 // The event may already be pending if the group's position was rewound.
                 long existing = group.pending(offset);
@@ -184,12 +184,13 @@ final class GroupReadExecutor {
     }
 
     /** Delivers a consumer's pending events to it again; returns whether anything changed. */
-    boolean reread(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
-        long name = body.bytes();
-        int nameLength = body.bytesLength();
-        long afterMillis = body.getLong();
-        long afterNumber = body.getLong();
-        begin(body.getInt(), body.getLong());
+    boolean rereadOwnPending(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
+        long name = body.nextBytesAddress();
+        int nameLength = body.lastBytesLength();
+        long afterIdMillis = body.getLong();
+        long afterIdNumber = body.getLong();
+        // The body continues with the maximum event count and the maximum bytes.
+        resetReadBudget(body.getInt(), body.getLong());
         int consumersMax = body.getInt();
         int consumersBefore = group.consumerCount();
         GroupConsumer consumer = groupStore.findOrCreateConsumer(group, name, nameLength, consumersMax, now, outcome);
@@ -197,9 +198,9 @@ final class GroupReadExecutor {
             return false;
         }
         boolean changed = group.consumerCount() > consumersBefore;
-        long first = pendingOffsetAfterId(group, afterMillis, afterNumber);
+        long first = pendingOffsetAfterId(group, afterIdMillis, afterIdNumber);
         long offset = first < 0 ? -1 : group.pendingEntries.nextOffsetOf(consumer.slot, first);
-        while (offset >= 0 && hasCapacity()) {
+        while (offset >= 0 && hasReadBudget()) {
             long entry = group.pending(offset);
             long event = group.event(entry);
             countDelivered(event == 0 ? 0 : StoredStreamEvent.fieldsLength(event));
@@ -214,7 +215,7 @@ final class GroupReadExecutor {
             GroupEventDelivery.write(
                     scratch.address(),
                     event == 0 ? GroupEventDelivery.REMOVED : GroupEventDelivery.EVENT,
-                    groupStore.staged(event),
+                    groupStore.eventWithFields(event),
                     entry);
             sink.value(scratch.address());
             offset = group.pendingEntries.nextOffsetOf(consumer.slot, offset + 1);
@@ -224,11 +225,11 @@ final class GroupReadExecutor {
     }
 
     /** Returns the offset of the first pending event with a greater id, or -1. */
-    static long pendingOffsetAfterId(SharedConsumerGroup group, long millis, long number) {
+    static long pendingOffsetAfterId(SharedConsumerGroup group, long idMillis, long idNumber) {
         // Both parts of an id are unsigned, so -1 is their maximum.
-        if (number != -1) {
-            return group.pendingCeilingOfId(millis, number + 1);
+        if (idNumber != -1) {
+            return group.pendingCeilingOfId(idMillis, idNumber + 1);
         }
-        return millis == -1 ? -1 : group.pendingCeilingOfId(millis + 1, 0);
+        return idMillis == -1 ? -1 : group.pendingCeilingOfId(idMillis + 1, 0);
     }
 }

@@ -49,11 +49,11 @@ final class PendingEntriesList {
         this.timers = new OrderedIndex(memory.indexes);
     }
 
-    long available() {
+    long availableCount() {
         return availableCount;
     }
 
-    long delayed() {
+    long delayedCount() {
         return delayedCount;
     }
 
@@ -73,7 +73,7 @@ final class PendingEntriesList {
     }
 
     /** The lowest offset of a pending event whose id is not below this one; -1 if there is none. */
-    long ceilingOfId(long millis, long number) {
+    long ceilingOfId(long idMillis, long idNumber) {
         long low = pending.ceiling(0);
         long end = pending.floor(Long.MAX_VALUE) + 1;
         long high = end;
@@ -83,7 +83,7 @@ final class PendingEntriesList {
             long at = pending.ceiling(middle);
             if (at < 0 || at >= high) {
                 high = middle;
-            } else if (PendingStreamEntry.compareId(pending.get(at), millis, number) < 0) {
+            } else if (PendingStreamEntry.compareId(pending.get(at), idMillis, idNumber) < 0) {
                 low = at + 1;
             } else {
                 high = middle;
@@ -93,15 +93,15 @@ final class PendingEntriesList {
     }
 
     /** The pending event with this id; 0 if there is none. */
-    long findById(long millis, long number) {
-        long liveOffset = group.room.ceilingOfId(millis, number);
-        if (liveOffset >= 0 && StoredStreamEvent.compareId(group.room.event(liveOffset), millis, number) == 0) {
+    long findById(long idMillis, long idNumber) {
+        long liveOffset = group.room.ceilingOfId(idMillis, idNumber);
+        if (liveOffset >= 0 && StoredStreamEvent.compareId(group.room.event(liveOffset), idMillis, idNumber) == 0) {
             return pending.get(liveOffset);
         }
         // The event is not in the stream, but its pending entry may still exist.
-        long offset = ceilingOfId(millis, number);
+        long offset = ceilingOfId(idMillis, idNumber);
         long entry = offset < 0 ? 0 : pending.get(offset);
-        return entry != 0 && PendingStreamEntry.compareId(entry, millis, number) == 0 ? entry : 0;
+        return entry != 0 && PendingStreamEntry.compareId(entry, idMillis, idNumber) == 0 ? entry : 0;
     }
 
     /** Adds a pending entry without a consumer. The caller must then call {@link #lease}. */
@@ -139,13 +139,13 @@ final class PendingEntriesList {
     }
 
     /** Changes the end of a lease, 0 for never. */
-    void extend(long entry, long deadline) {
+    void setLeaseDeadline(long entry, long deadline) {
         detach(entry);
         attach(entry, deadline);
     }
 
     /** Makes an event available to all consumers. */
-    void release(long entry) {
+    void makeAvailable(long entry) {
         detach(entry);
         PendingStreamEntry.setSlot(entry, NO_OWNER);
         PendingStreamEntry.setState(entry, PendingStreamEntry.AVAILABLE);
@@ -168,7 +168,7 @@ final class PendingEntriesList {
     }
 
     /** Makes an event a dead letter. */
-    void deadLetter(long entry, DeathReason reason, long now) {
+    void moveToDeadLetters(long entry, DeathReason reason, long now) {
         detach(entry);
         removeFrom(pending, PendingStreamEntry.offset(entry));
         PendingStreamEntry.setSlot(entry, NO_OWNER);
@@ -245,15 +245,15 @@ final class PendingEntriesList {
     }
 
     private void put(PagedIndex index, long offset, long entry) {
-        int pagesBefore = index.pages();
+        int pagesBefore = index.pageCount();
         index.put(offset, entry);
-        addUsedBytes((long) PAGE_BYTES * (index.pages() - pagesBefore));
+        addUsedBytes((long) PAGE_BYTES * (index.pageCount() - pagesBefore));
     }
 
     private void removeFrom(PagedIndex index, long offset) {
-        int pagesBefore = index.pages();
+        int pagesBefore = index.pageCount();
         index.remove(offset);
-        addUsedBytes((long) PAGE_BYTES * (index.pages() - pagesBefore));
+        addUsedBytes((long) PAGE_BYTES * (index.pageCount() - pagesBefore));
     }
 
     private void addUsedBytes(long delta) {
@@ -276,20 +276,20 @@ final class PendingEntriesList {
         for (int i = 0; i < limit; i++) {
             long offset = pending.ceiling(0);
             if (offset >= 0) {
-                discard(pending, offset);
+                freeRetiredEntry(pending, offset);
                 continue;
             }
             offset = deadLetters.ceiling(0);
             if (offset < 0) {
                 return false;
             }
-            discard(deadLetters, offset);
+            freeRetiredEntry(deadLetters, offset);
         }
         return true;
     }
 
     /** Frees an entry of a removed group, whose bytes have already been subtracted from the used memory. */
-    private void discard(PagedIndex index, long offset) {
+    private void freeRetiredEntry(PagedIndex index, long offset) {
         long entry = index.get(offset);
         if (index == pending) {
             removeFromIndexes(entry);

@@ -57,7 +57,7 @@ final class RetainedDeadLetterEvents {
     long ceiling(long offset) {
         Map.Entry<Long, StreamEventChunk> entry = byOffset.floorEntry(offset);
         if (entry != null) {
-            int index = entry.getValue().ceiling(offset);
+            int index = entry.getValue().ceilingIndex(offset);
             if (index < entry.getValue().count()) {
                 return StoredStreamEvent.offset(entry.getValue().event(index));
             }
@@ -67,10 +67,10 @@ final class RetainedDeadLetterEvents {
     }
 
     /** The highest offset below this one; -1 if there is none. */
-    private long lower(long offset) {
+    private long offsetBefore(long offset) {
         for (StreamEventChunk chunk :
                 byOffset.headMap(offset, false).descendingMap().values()) {
-            int before = chunk.ceiling(offset);
+            int before = chunk.ceilingIndex(offset);
             if (before > 0) {
                 return StoredStreamEvent.offset(chunk.event(before - 1));
             }
@@ -89,9 +89,9 @@ final class RetainedDeadLetterEvents {
                 + StoredStreamEvent.length(event)
                 - StoredStreamEvent.headerLength(StoredStreamEvent.flags(event));
         long offset = StoredStreamEvent.offset(event);
-        long millis = StoredStreamEvent.idMillis(event);
-        StreamEventChunk chunk = chunkFor(offset, millis, length, large);
-        long copy = chunk.reserve(chunkAllocator.slab(), length, offset, millis);
+        long idMillis = StoredStreamEvent.idMillis(event);
+        StreamEventChunk chunk = writableChunkFor(offset, idMillis, length, large);
+        long copy = chunk.reserve(chunkAllocator.slab(), length, offset, idMillis);
         RawMemory.putByte(copy + EVENT_FLAGS_OFFSET, (byte) flags);
         RawMemory.putByte(copy + FIELD_COUNT_OFFSET, RawMemory.getByte(event + FIELD_COUNT_OFFSET));
         // Copy the rest of the header, from the id's sequence number at byte 12 on.
@@ -136,10 +136,10 @@ final class RetainedDeadLetterEvents {
     }
 
     /** Returns the consecutive events around an offset that refer to this history file. */
-    List<Long> sealedIn(HistoryFileId fileId, long aroundOffset) {
+    List<Long> eventsSealedIn(HistoryFileId fileId, long aroundOffset) {
         long from = aroundOffset;
-        while (refersTo(fileId, lower(from))) {
-            from = lower(from);
+        while (refersTo(fileId, offsetBefore(from))) {
+            from = offsetBefore(from);
         }
         List<Long> events = new ArrayList<>();
         for (long offset = ceiling(from); refersTo(fileId, offset); offset = ceiling(offset + 1)) {
@@ -167,7 +167,7 @@ final class RetainedDeadLetterEvents {
             chunkAllocator.units.beforeChange(file);
             file.recordRemoval(files.now);
         } else {
-            long neighbourOffset = refersTo(id, ceiling(offset + 1)) ? ceiling(offset + 1) : lower(offset);
+            long neighbourOffset = refersTo(id, ceiling(offset + 1)) ? ceiling(offset + 1) : offsetBefore(offset);
             if (!refersTo(id, neighbourOffset)) {
                 return;
             }
@@ -186,7 +186,7 @@ final class RetainedDeadLetterEvents {
      *
      * @param isolated whether that file contains only these events
      */
-    void moveTo(List<Long> events, HistoryFileId fileId, boolean isolated) {
+    void repointToFile(List<Long> events, HistoryFileId fileId, boolean isolated) {
         for (long event : events) {
             chunkAllocator.units.beforeChange(
                     byOffset.floorEntry(StoredStreamEvent.offset(event)).getValue());
@@ -197,21 +197,21 @@ final class RetainedDeadLetterEvents {
         }
     }
 
-    private StreamEventChunk chunkFor(long offset, long millis, int length, boolean large) {
+    private StreamEventChunk writableChunkFor(long offset, long idMillis, int length, boolean large) {
         Map.Entry<Long, StreamEventChunk> last = byOffset.lastEntry();
-        if (last != null && !large && last.getValue().canHold(length, offset, millis)) {
+        if (last != null && !large && last.getValue().canHold(length, offset, idMillis)) {
             chunkAllocator.units.beforeChange(last.getValue());
             return last.getValue();
         }
-        return openChunk(offset, millis, length);
+        return openChunk(offset, idMillis, length);
     }
 
     /**
      * Restores a chunk with this base offset and base id time from the snapshot bytes between {@code item} and
      * {@code itemEnd}.
      */
-    void restore(long offset, long millis, long item, long itemEnd) {
-        StreamEventChunk chunk = openChunk(offset, millis, 0);
+    void restore(long offset, long idMillis, long item, long itemEnd) {
+        StreamEventChunk chunk = openChunk(offset, idMillis, 0);
         chunk.restore(chunkAllocator.slab(), chunkAllocator.largeValues, item, itemEnd);
         usedBytesListener.accept(chunk.bytes);
         for (int index = 0; index < chunk.count(); index++) {
@@ -220,8 +220,8 @@ final class RetainedDeadLetterEvents {
     }
 
     /** Adds an empty chunk, for a first event of this length. */
-    private StreamEventChunk openChunk(long offset, long millis, int length) {
-        StreamEventChunk chunk = chunkAllocator.openRetained(room, offset, millis, length);
+    private StreamEventChunk openChunk(long offset, long idMillis, int length) {
+        StreamEventChunk chunk = chunkAllocator.openRetained(room, offset, idMillis, length);
         byOffset.put(offset, chunk);
         usedBytesListener.accept(StreamEventChunk.OVERHEAD_BYTES);
         return chunk;
@@ -240,7 +240,7 @@ final class RetainedDeadLetterEvents {
             return;
         }
         chunkAllocator.units.beforeChange(chunk);
-        int index = chunk.ceiling(offset);
+        int index = chunk.ceilingIndex(offset);
         usedBytesListener.accept(-chunk.bytesOf(event));
         releaseFile(event);
         chunkAllocator.releaseEvent(chunk, event, null);

@@ -67,7 +67,7 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
         int high = low + 1 < sealedChunks ? low + 1 : chunkCount();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (StoredStreamEvent.time(chunk(middle).lastEvent()) < time) {
+            if (StoredStreamEvent.appendTimeMillis(chunk(middle).lastEvent()) < time) {
                 low = middle + 1;
             } else {
                 high = middle;

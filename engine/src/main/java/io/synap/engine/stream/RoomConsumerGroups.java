@@ -94,7 +94,7 @@ public class RoomConsumerGroups {
 
     private boolean isReferenced(long offset) {
         for (SharedConsumerGroup group : groups.all()) {
-            if (group.pending(offset) != 0 || group.deadLetter(offset) != 0) {
+            if (group.pending(offset) != 0 || group.deadLetterAt(offset) != 0) {
                 return true;
             }
         }

@@ -117,14 +117,14 @@ public final class RoomCopier {
 
     /** Executes {@link OperationType#ROOM_LOAD} or {@link OperationType#ROOM_LOAD_PART}. The state is consistent after each of them. */
     void load(long operation, long sequence, OperationOutcome outcome) {
-        StreamRoom room = store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        StreamRoom room = store.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         boolean createsRoom = EncodedOperation.type(operation) == OperationType.ROOM_LOAD;
         // ROOM_LOAD requires that the room is absent, and ROOM_LOAD_PART that it exists.
         if (createsRoom != (room == null)) {
             outcome.markRejected(createsRoom ? ErrorCode.ROOM_EXISTS : ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        long item = EncodedOperation.value(operation) + ShardImageBuffer.VERSION_BYTES;
+        long item = EncodedOperation.valueAddress(operation) + ShardImageBuffer.VERSION_BYTES;
         if (room == null) {
             room = store.createRoom(operation, sequence, 0);
             imageLoader.restoreMetadata(room, item, sequence);
@@ -140,7 +140,7 @@ public final class RoomCopier {
             groups.restoreEntries(nextItem(item), number);
             groups.restoreEntries(nextItem(nextItem(item)), number);
             groups.restoreEnd();
-            imageLoader.retention.schedule(room);
+            imageLoader.retention.rescheduleAgeTrim(room);
         }
         outcome.markApplied(room.epoch);
     }

@@ -16,7 +16,7 @@ final class RoomDigest {
         long digest = hash(room.name()) + room.database() + EncodedOperation.DATABASES * room.expiresAt;
         long[] state = {
             room.epoch,
-            room.created,
+            room.createdMillis,
             room.config.eventsMax(),
             room.config.bytesMax(),
             room.config.ageMillisMax(),
@@ -26,8 +26,8 @@ final class RoomDigest {
             room.skipPending ? 1 : 0,
             room.lastIdMillis,
             room.lastIdNumber,
-            room.removedIdMillis,
-            room.removedIdNumber,
+            room.maxDeletedIdMillis,
+            room.maxDeletedIdNumber,
             room.entriesAdded,
             room.trimmedTo,
             room.length,
@@ -41,23 +41,25 @@ final class RoomDigest {
             digest = KeyHash.mix(digest, room.config.memoryBytes());
         }
         RoomHistoryFiles files = room.historyFiles;
-        for (int index = range.firstIndex(); files != null && index < files.size(); index += range.step()) {
+        for (int index = range.firstListIndex(); files != null && index < files.size(); index += range.partCount()) {
             digest = files.get(index).digest(digest, range);
         }
-        for (int index = room.sealedChunks + range.firstIndex(); index < room.chunkCount(); index += range.step()) {
+        for (int index = room.sealedChunks + range.firstListIndex();
+                index < room.chunkCount();
+                index += range.partCount()) {
             digest = chunk(room.chunk(index), digest, cursor);
         }
         RoomConsumerGroups groups = room.groups;
         if (groups != null) {
             for (StreamEventChunk chunk : groups.retainedChunks()) {
-                digest = range.contains(chunk.baseOffset) ? chunk(chunk, digest, cursor) : digest;
+                digest = range.containsItem(chunk.baseOffset) ? chunk(chunk, digest, cursor) : digest;
             }
         }
         return digest;
     }
 
     private static long chunk(StreamEventChunk chunk, long state, StreamEventFieldCursor cursor) {
-        long digest = KeyHash.mix(KeyHash.mix(state, chunk.baseOffset), chunk.filled());
+        long digest = KeyHash.mix(KeyHash.mix(state, chunk.baseOffset), chunk.appendedBytes());
         for (int index = 0; index < chunk.count(); index++) {
             digest = event(chunk.event(index), digest, cursor);
         }
@@ -68,10 +70,12 @@ final class RoomDigest {
         long digest = KeyHash.mix(state, StoredStreamEvent.offset(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.idMillis(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.idNumber(event));
-        digest = KeyHash.mix(digest, StoredStreamEvent.time(event));
+        digest = KeyHash.mix(digest, StoredStreamEvent.appendTimeMillis(event));
         digest = KeyHash.mix(
                 digest,
-                StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.appendPosition(event) : 0);
+                StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.CAUSAL)
+                        ? StoredStreamEvent.appendPosition(event)
+                        : 0);
         if (StoredStreamEvent.isSealed(event)) {
             return KeyHash.mix(digest, KeyHash.hash(StoredStreamEvent.body(event), SealedEventReference.BYTES, 0));
         }

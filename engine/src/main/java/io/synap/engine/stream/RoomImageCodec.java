@@ -35,7 +35,7 @@ final class RoomImageCodec {
     static void write(StreamRoom room, ShardImageBuffer target) {
         long at = room.beginItem(target, OperationType.ROOM_ITEM).position();
         RawMemory.putLong(at, room.epoch);
-        RawMemory.putLong(at + 8, room.created);
+        RawMemory.putLong(at + 8, room.createdMillis);
         RawMemory.putLong(at + 16, room.config.eventsMax());
         RawMemory.putLong(at + 24, room.config.bytesMax());
         RawMemory.putLong(at + 32, room.config.ageMillisMax());
@@ -43,8 +43,8 @@ final class RoomImageCodec {
         RawMemory.putLong(at + 48, room.nextOffset);
         RawMemory.putLong(at + 56, room.lastIdMillis);
         RawMemory.putLong(at + 64, room.lastIdNumber);
-        RawMemory.putLong(at + 72, room.removedIdMillis);
-        RawMemory.putLong(at + 80, room.removedIdNumber);
+        RawMemory.putLong(at + 72, room.maxDeletedIdMillis);
+        RawMemory.putLong(at + 80, room.maxDeletedIdNumber);
         RawMemory.putLong(at + 88, room.entriesAdded);
         RawMemory.putByte(at + 96, (byte) (room.config.compacted() ? 1 : 0));
         RawMemory.putLong(at + 97, room.trimmedTo);
@@ -58,7 +58,7 @@ final class RoomImageCodec {
     /** Reads a room's state from an item; returns its deadline, or 0. */
     static long read(StreamRoom room, OperationBodyReader item) {
         room.epoch = item.getLong();
-        room.created = item.getLong();
+        room.createdMillis = item.getLong();
         long eventsMax = item.getLong();
         long bytesMax = item.getLong();
         long ageMillisMax = item.getLong();
@@ -66,8 +66,8 @@ final class RoomImageCodec {
         room.nextOffset = item.getLong();
         room.lastIdMillis = item.getLong();
         room.lastIdNumber = item.getLong();
-        room.removedIdMillis = item.getLong();
-        room.removedIdNumber = item.getLong();
+        room.maxDeletedIdMillis = item.getLong();
+        room.maxDeletedIdNumber = item.getLong();
         room.entriesAdded = item.getLong();
         boolean compacted = item.getByte() != 0;
         room.trimmedTo = item.hasMore() ? item.getLong() : UNKNOWN;

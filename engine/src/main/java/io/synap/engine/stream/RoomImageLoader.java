@@ -46,7 +46,7 @@ final class RoomImageLoader {
             groups.restoreEntries(item, KEEP_GROUP_NUMBER);
             return;
         }
-        long name = EncodedOperation.key(item);
+        long name = EncodedOperation.keyAddress(item);
         int nameLength = EncodedOperation.keyLength(item);
         int database = EncodedOperation.database(item);
         StreamRoom existingRoom = store.roomIndex().of(database).rooms.find(name, nameLength);
@@ -74,7 +74,7 @@ final class RoomImageLoader {
      * @param epoch the room's epoch, or 0 to use the item's
      */
     void restoreMetadata(StreamRoom room, long item, long epoch) {
-        long deadline = RoomImageCodec.read(room, itemReader.of(item));
+        long deadline = RoomImageCodec.read(room, itemReader.wrap(item));
         room.epoch = epoch == 0 ? room.epoch : epoch;
         room.compactionIndex = room.config.compacted() ? store.newKeyIndex() : null;
         store.roomIndex().expireAt(room, deadline);
@@ -84,8 +84,8 @@ final class RoomImageLoader {
         return SealedHistoryFile.restore(
                 room,
                 chunks.largeValues,
-                itemReader.of(item),
-                EncodedOperation.value(item) + EncodedOperation.valueLength(item));
+                itemReader.wrap(item),
+                EncodedOperation.valueAddress(item) + EncodedOperation.valueLength(item));
     }
 
     /** Adds the next history file to a copied room, like {@link #addCopiedChunk}. */
@@ -93,17 +93,19 @@ final class RoomImageLoader {
         SealedHistoryFile file = readFile(room, item);
         file.markCopied(sequence << RoomOperationExecutor.EVENT_INDEX_BITS);
         store.historyFiles.add(room, file);
-        retention.schedule(room);
+        retention.rescheduleAgeTrim(room);
     }
 
     /** Restores a chunk. Returns null if it holds retained dead letters instead of events of the room. */
     private @Nullable StreamEventChunk readChunk(StreamRoom room, long item) {
-        long baseOffset = itemReader.of(item).getLong();
+        long baseOffset = itemReader.wrap(item).getLong();
         long baseMillis = itemReader.getLong();
-        long end = EncodedOperation.value(item) + EncodedOperation.valueLength(item);
+        long end = EncodedOperation.valueAddress(item) + EncodedOperation.valueLength(item);
         // A chunk of retained dead letters is stored with the complement of its base offset.
         if (baseOffset < 0) {
-            groups.groupsOf(room).retainedEvents().restore(~baseOffset, baseMillis, itemReader.position(), end);
+            groups.getOrCreateRoomGroups(room)
+                    .retainedEvents()
+                    .restore(~baseOffset, baseMillis, itemReader.position(), end);
             return null;
         }
         StreamEventChunk chunk = store.openChunk(room, baseOffset, baseMillis, 0);
@@ -119,14 +121,14 @@ final class RoomImageLoader {
         StreamEventChunk chunk = readChunk(room, item);
         if (chunk != null) {
             for (int index = 0; index < chunk.count(); index++) {
-                if (StoredStreamEvent.has(chunk.event(index), StoredStreamEvent.CAUSAL)) {
+                if (StoredStreamEvent.hasAnyFlag(chunk.event(index), StoredStreamEvent.CAUSAL)) {
                     StoredStreamEvent.setAppendPosition(
                             chunk.event(index), sequence << RoomOperationExecutor.EVENT_INDEX_BITS | index);
                 }
             }
             var _ = indexChunk(room, chunk, 0);
             store.historyFiles.candidates.onRoomChanged(room);
-            retention.schedule(room);
+            retention.rescheduleAgeTrim(room);
         }
     }
 
@@ -151,7 +153,7 @@ final class RoomImageLoader {
                 throw new IllegalStateException("image: a room has events after its end");
             }
             store.historyFiles.candidates.onRoomChanged(room);
-            retention.schedule(room);
+            retention.rescheduleAgeTrim(room);
         }
     }
 
@@ -163,13 +165,13 @@ final class RoomImageLoader {
         for (int index = 0; index < chunk.count(); index++) {
             long event = chunk.event(index);
             room.length++;
-            if (StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL)) {
+            if (StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.CAUSAL)) {
                 // CAUSAL marks an event with a correlation_id or causation_id.
                 chunk.correlationItems += correlationIndex.add(chunk, event);
             }
             CompactionKeyIndex keys = room.compactionIndex;
             if (keys != null
-                    && StoredStreamEvent.has(event, StoredStreamEvent.KEYED)
+                    && StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.KEYED)
                     && StoredStreamEvent.offset(event) >= room.compactedFrom) {
                 keys.add(event);
                 chunk.keyItems++;

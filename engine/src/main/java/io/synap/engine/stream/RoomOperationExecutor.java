@@ -65,7 +65,7 @@ final class RoomOperationExecutor {
 
     void configure(long operation, long sequence, long now, OperationOutcome outcome) {
         StreamRoom room = find(operation);
-        body.of(operation);
+        body.wrap(operation);
         Mode mode = Mode.of(body.getByte());
         if (room != null && mode == Mode.CREATE) {
             outcome.markRejected(ErrorCode.ROOM_EXISTS, room.epoch);
@@ -87,8 +87,8 @@ final class RoomOperationExecutor {
             store.setCompacted(room, config.compacted());
         }
         room.config = config;
-        var _ = retention.enforceLimits(room);
-        retention.schedule(room);
+        var _ = retention.enforceSizeLimits(room);
+        retention.rescheduleAgeTrim(room);
         chunks.freeDropped();
         store.historyFiles.candidates.onRoomChanged(room);
         outcome.markApplied(room.epoch);
@@ -109,24 +109,24 @@ final class RoomOperationExecutor {
     }
 
     private @Nullable StreamRoom find(long operation) {
-        return store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        return store.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
     }
 
     StreamRoom create(long operation, long sequence, long now) {
-        byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         StreamRoom room = store.addRoom(EncodedOperation.database(operation), name);
         room.epoch = sequence;
-        room.created = now;
+        room.createdMillis = now;
         return room;
     }
 
-    void delete(long operation, OperationOutcome outcome) {
+    void deleteRoom(long operation, OperationOutcome outcome) {
         StreamRoom room = find(operation);
         if (room == null) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        retention.unschedule(room);
+        retention.unscheduleAgeTrim(room);
         store.removeRoom(room);
         chunks.freeDropped();
         // Clients that wait for one of its groups must learn that it was removed.
@@ -137,13 +137,13 @@ final class RoomOperationExecutor {
 
     void append(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         StreamRoom room = find(operation);
-        body.of(operation);
+        body.wrap(operation);
         boolean createIfMissing = body.getByte() != 0;
         if (room == null && !createIfMissing) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        retention.readTrim(body);
+        retention.loadTrimRequest(body);
         int count = body.getInt();
         long eventsAddress = body.position();
         ErrorCode error = validateEvents(room, count, now);
@@ -155,10 +155,10 @@ final class RoomOperationExecutor {
             room = create(operation, sequence, now);
         }
         units.beforeChange(room);
-        body.of(
+        body.wrap(
                 eventsAddress,
-                EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
-        beginIds(room, now);
+                EncodedOperation.valueAddress(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
+        startIdGenerator(room, now);
         // After a crash (skipPending), the first append skips the offsets that lost events may have had.
         room.nextOffset = room.appendOffset();
         room.skipPending = false;
@@ -172,8 +172,8 @@ final class RoomOperationExecutor {
         room.entriesAdded += count;
         outcome.setNumber(retention.applyRequestedTrim(room));
         if (room.config.isBounded()) {
-            var _ = retention.enforceLimits(room);
-            retention.schedule(room);
+            var _ = retention.enforceSizeLimits(room);
+            retention.rescheduleAgeTrim(room);
         }
         chunks.freeDropped();
         store.historyFiles.candidates.onRoomChanged(room);
@@ -185,45 +185,45 @@ final class RoomOperationExecutor {
      * Estimates the bytes that an append adds, less those that trimming would free; 0 if it would be rejected. Events
      * replaced by compaction are not subtracted.
      */
-    long growth(long operation, long now) {
+    long estimateAppendGrowth(long operation, long now) {
         StreamRoom room = find(operation);
-        body.of(operation);
+        body.wrap(operation);
         boolean createIfMissing = body.getByte() != 0;
-        retention.readTrim(body);
+        retention.loadTrimRequest(body);
         int count = body.getInt();
         long eventsAddress = body.position();
         if ((room == null && !createIfMissing) || validateEvents(room, count, now) != null) {
             return 0;
         }
-        body.of(
+        body.wrap(
                 eventsAddress,
-                EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
+                EncodedOperation.valueAddress(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
         long addedBytes = estimateEventBytes(count, room != null && room.compactionIndex != null, now);
         return room == null
                 ? addedBytes + StreamRoom.OVERHEAD_BYTES + EncodedOperation.keyLength(operation)
-                : addedBytes - retention.freedBy(room, count - keyedEventCount, addedBytes);
+                : addedBytes - retention.estimateTrimmedBytes(room, count - keyedEventCount, addedBytes);
     }
 
     /** Why the events of an append would be rejected; null if they would not. */
     @Nullable
-    ErrorCode rejection(long operation, long now) {
-        var _ = body.of(operation).getByte();
-        retention.readTrim(body);
+    ErrorCode validateAppend(long operation, long now) {
+        var _ = body.wrap(operation).getByte();
+        retention.loadTrimRequest(body);
         return validateEvents(find(operation), body.getInt(), now);
     }
 
     /** The fields of the event of an append; null if it has several. */
     @Nullable
-    StreamEventFieldCursor singleEvent(long operation, long now) {
-        var _ = body.of(operation).getByte();
-        retention.readTrim(body);
+    StreamEventFieldCursor singleEventFields(long operation, long now) {
+        var _ = body.wrap(operation).getByte();
+        retention.loadTrimRequest(body);
         if (body.getInt() != 1) {
             return null;
         }
         var _ = idGenerator.next(body, now);
         var _ = body.getInt();
-        long fields = body.bytes();
-        return fieldCursor.of(fields, body.bytesLength());
+        long fields = body.nextBytesAddress();
+        return fieldCursor.of(fields, body.lastBytesLength());
     }
 
     /**
@@ -237,9 +237,9 @@ final class RoomOperationExecutor {
             // The id was checked before; this only skips it.
             var _ = idGenerator.next(body, now);
             var _ = body.getInt();
-            long fields = body.bytes();
+            long fields = body.nextBytesAddress();
             int indexItemCount = 0;
-            fieldCursor.of(fields, body.bytesLength());
+            fieldCursor.of(fields, body.lastBytesLength());
             while (fieldCursor.next()) {
                 int code = fieldCursor.code();
                 boolean causal =
@@ -248,7 +248,7 @@ final class RoomOperationExecutor {
                 indexItemCount += causal || replaces ? 1 : 0;
                 keyedEventCount += replaces ? 1 : 0;
             }
-            bytes += StoredStreamEvent.bytesMax(body.bytesLength())
+            bytes += StoredStreamEvent.bytesMax(body.lastBytesLength())
                     + (long) StreamEventChunk.INDEX_ITEM_BYTES * indexItemCount;
         }
         long chunkCountMax = 1 + count / StreamEventChunk.EVENTS_MAX + bytes / StoredStreamEvent.INLINE_BYTES_MAX;
@@ -263,7 +263,7 @@ final class RoomOperationExecutor {
         if (room == null) {
             idGenerator.startAfter(0, 0);
         } else {
-            beginIds(room, now);
+            startIdGenerator(room, now);
         }
         for (int i = 0; i < count; i++) {
             ErrorCode error = idGenerator.next(body, now);
@@ -271,7 +271,7 @@ final class RoomOperationExecutor {
                 return error;
             }
             var _ = body.getInt();
-            var _ = body.bytes();
+            var _ = body.nextBytesAddress();
         }
         return null;
     }
@@ -280,33 +280,33 @@ final class RoomOperationExecutor {
      * Starts the id generator after the room's last id. If a crash may have lost events, an automatic id also skips the
      * ids that they could have had in this millisecond.
      */
-    private void beginIds(StreamRoom room, long now) {
+    private void startIdGenerator(StreamRoom room, long now) {
         idGenerator.startAfter(room.lastIdMillis, room.lastIdNumber);
         if (room.skipPending && RawMemory.getByte(body.position()) == EventId.Kind.AUTOMATIC.code()) {
             boolean isLater = Long.compareUnsigned(now, room.lastIdMillis) > 0;
-            long number = isLater ? 0 : room.lastIdNumber;
+            long idNumber = isLater ? 0 : room.lastIdNumber;
             // Skip only if the unsigned sequence number does not overflow.
-            if (Long.compareUnsigned(number, number + EpochSequenceNumbers.SKIPPED) < 0) {
-                idGenerator.startAfter(isLater ? now : room.lastIdMillis, number + EpochSequenceNumbers.SKIPPED);
+            if (Long.compareUnsigned(idNumber, idNumber + EpochSequenceNumbers.SKIPPED) < 0) {
+                idGenerator.startAfter(isLater ? now : room.lastIdMillis, idNumber + EpochSequenceNumbers.SKIPPED);
             }
         }
     }
 
     private void appendEvent(StreamRoom room, long appendPosition, long now, OperationResultSink sink) {
         int fieldCount = body.getInt();
-        long fields = body.bytes();
-        int fieldsLength = body.bytesLength();
+        long fields = body.nextBytesAddress();
+        int fieldsLength = body.lastBytesLength();
         boolean large = fieldsLength > StoredStreamEvent.INLINE_BYTES_MAX;
         int flags = flagsOf(fields, fieldsLength, now) | (large ? StoredStreamEvent.LARGE : 0);
         int headerBytes = StoredStreamEvent.headerLength(flags);
         // Large fields are stored outside the chunk, which holds only their 8-byte address.
         int length = headerBytes + (large ? 8 : fieldsLength);
         long offset = room.nextOffset++;
-        StreamEventChunk chunk = chunkFor(room, offset, length, large);
+        StreamEventChunk chunk = writableChunkFor(room, offset, length, large);
         long event = chunk.reserve(chunks.slab(), length, offset, idGenerator.millis);
         // The one-byte count saturates; the highest value tells readers to count the fields themselves.
         RawMemory.putByte(
-                event + FIELD_COUNT_OFFSET, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
+                event + FIELD_COUNT_OFFSET, (byte) Math.min(fieldCount, StoredStreamEvent.STORED_FIELD_COUNT_MAX + 1));
         StoredStreamEvent.putHeader(event, flags, idGenerator.number, now, appendPosition);
         if (large) {
             long largeValue = chunks.largeValues.create(fieldsLength);
@@ -334,7 +334,7 @@ final class RoomOperationExecutor {
      * Returns the last in-memory chunk if the event fits there, otherwise opens another. A large event always starts a
      * chunk.
      */
-    private StreamEventChunk chunkFor(StreamRoom room, long offset, int length, boolean large) {
+    private StreamEventChunk writableChunkFor(StreamRoom room, long offset, int length, boolean large) {
         int last = room.chunkCount() - 1;
         if (last >= room.sealedChunks) {
             StreamEventChunk chunk = room.chunk(last);
@@ -381,23 +381,24 @@ final class RoomOperationExecutor {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        body.of(operation);
-        retention.readTrim(body);
+        body.wrap(operation);
+        retention.loadTrimRequest(body);
         long removed = retention.applyRequestedTrim(room);
         if (removed > 0) {
             finishRemoval(room, removed, outcome);
         }
     }
 
-    void remove(long operation, OperationOutcome outcome) {
+    void removeEventsById(long operation, OperationOutcome outcome) {
         StreamRoom room = find(operation);
         if (room == null) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        body.of(operation);
+        body.wrap(operation);
         long removed = 0;
         for (int left = body.getInt(); left > 0; left--) {
+            // Each id is encoded as its milliseconds and its sequence number.
             long event = room.eventWithId(body.getLong(), body.getLong());
             boolean found = event != 0;
             long offset = found ? StoredStreamEvent.offset(event) : -1;
@@ -413,7 +414,7 @@ final class RoomOperationExecutor {
     }
 
     private void finishRemoval(StreamRoom room, long count, OperationOutcome outcome) {
-        retention.schedule(room);
+        retention.rescheduleAgeTrim(room);
         chunks.freeDropped();
         outcome.setNumber(count);
         outcome.markApplied(room.epoch);
@@ -423,43 +424,43 @@ final class RoomOperationExecutor {
     private void removeEvent(StreamRoom room, long offset) {
         units.beforeChange(room);
         long event = room.event(offset);
-        long millis = StoredStreamEvent.idMillis(event);
-        long number = StoredStreamEvent.idNumber(event);
-        if (EventId.compare(millis, number, room.removedIdMillis, room.removedIdNumber) > 0) {
-            room.removedIdMillis = millis;
-            room.removedIdNumber = number;
+        long idMillis = StoredStreamEvent.idMillis(event);
+        long idNumber = StoredStreamEvent.idNumber(event);
+        if (EventId.compare(idMillis, idNumber, room.maxDeletedIdMillis, room.maxDeletedIdNumber) > 0) {
+            room.maxDeletedIdMillis = idMillis;
+            room.maxDeletedIdNumber = idNumber;
         }
         store.removeAt(room, room.chunkIndex(offset), offset);
     }
 
-    void setId(long operation, OperationOutcome outcome) {
+    void setLastId(long operation, OperationOutcome outcome) {
         StreamRoom room = find(operation);
         if (room == null) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        body.of(operation);
-        long millis = body.getLong();
-        long number = body.getLong();
+        body.wrap(operation);
+        long idMillis = body.getLong();
+        long idNumber = body.getLong();
         long entriesAdded = body.getLong();
-        long removedMillis = body.getLong();
-        long removedNumber = body.getLong();
+        long maxDeletedIdMillis = body.getLong();
+        long maxDeletedIdNumber = body.getLong();
         // Operations that older versions logged lack this flag. They must replay without the check for id reuse.
         boolean forbidsIdReuse = body.hasMore() && body.getByte() != 0;
-        ErrorCode error = forbidsIdReuse && reusesId(room, millis, number)
+        ErrorCode error = forbidsIdReuse && reusesId(room, idMillis, idNumber)
                 ? ErrorCode.LAST_ID_TOO_SMALL
-                : validateId(room, millis, number, entriesAdded, removedMillis, removedNumber);
+                : validateId(room, idMillis, idNumber, entriesAdded, maxDeletedIdMillis, maxDeletedIdNumber);
         if (error != null) {
             outcome.markRejected(error, room.epoch);
             return;
         }
         units.beforeChange(room);
-        room.lastIdMillis = millis;
-        room.lastIdNumber = number;
+        room.lastIdMillis = idMillis;
+        room.lastIdNumber = idNumber;
         room.entriesAdded = entriesAdded >= 0 ? entriesAdded : room.entriesAdded;
-        if (removedMillis != 0 || removedNumber != 0) {
-            room.removedIdMillis = removedMillis;
-            room.removedIdNumber = removedNumber;
+        if (maxDeletedIdMillis != 0 || maxDeletedIdNumber != 0) {
+            room.maxDeletedIdMillis = maxDeletedIdMillis;
+            room.maxDeletedIdNumber = maxDeletedIdNumber;
         }
         outcome.markApplied(room.epoch);
     }
@@ -468,24 +469,31 @@ final class RoomOperationExecutor {
      * Whether ids of trimmed events could be assigned again. Existing events and those removed individually have their
      * own checks.
      */
-    private static boolean reusesId(StreamRoom room, long millis, long number) {
-        return room.length == 0 && room.trimmedTo > 0 && isBefore(millis, number, room.lastIdMillis, room.lastIdNumber);
+    private static boolean reusesId(StreamRoom room, long idMillis, long idNumber) {
+        return room.length == 0
+                && room.trimmedTo > 0
+                && isBefore(idMillis, idNumber, room.lastIdMillis, room.lastIdNumber);
     }
 
     private static @Nullable ErrorCode validateId(
-            StreamRoom room, long millis, long number, long entriesAdded, long removedMillis, long removedNumber) {
+            StreamRoom room,
+            long idMillis,
+            long idNumber,
+            long entriesAdded,
+            long maxDeletedIdMillis,
+            long maxDeletedIdNumber) {
         long last = room.lastEvent();
-        if (last != 0 && StoredStreamEvent.compareId(last, millis, number) > 0) {
+        if (last != 0 && StoredStreamEvent.compareId(last, idMillis, idNumber) > 0) {
             return ErrorCode.LAST_ID_TOO_SMALL;
         }
-        if (isBefore(millis, number, removedMillis, removedNumber)
-                || isBefore(millis, number, room.removedIdMillis, room.removedIdNumber)) {
+        if (isBefore(idMillis, idNumber, maxDeletedIdMillis, maxDeletedIdNumber)
+                || isBefore(idMillis, idNumber, room.maxDeletedIdMillis, room.maxDeletedIdNumber)) {
             return ErrorCode.LAST_ID_BELOW_DELETED;
         }
         return entriesAdded >= 0 && room.length > entriesAdded ? ErrorCode.ENTRIES_ADDED_TOO_SMALL : null;
     }
 
-    private static boolean isBefore(long millis, long number, long otherMillis, long otherNumber) {
-        return EventId.compare(millis, number, otherMillis, otherNumber) < 0;
+    private static boolean isBefore(long idMillis, long idNumber, long otherMillis, long otherNumber) {
+        return EventId.compare(idMillis, idNumber, otherMillis, otherNumber) < 0;
     }
 }

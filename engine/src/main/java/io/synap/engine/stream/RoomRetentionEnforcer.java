@@ -15,7 +15,7 @@ import io.synap.protocol.operation.StreamOperation.Trim;
  * also keeps the newest event. A requested trim has neither exception.
  *
  * <p>Events are stored in chunks, of which the oldest may be in history files on disk. The parameters of a trim are
- * held in fields, which {@link #readTrim} or {@link #trimForRetention} sets.
+ * held in fields, which {@link #loadTrimRequest} or {@link #trimForRetention} sets.
  */
 final class RoomRetentionEnforcer {
     private final ShardStreamStore store;
@@ -46,7 +46,7 @@ final class RoomRetentionEnforcer {
     }
 
     /** Reads the trim from a request. */
-    void readTrim(OperationBodyReader body) {
+    void loadTrimRequest(OperationBodyReader body) {
         trimBy = Trim.By.of(body.getByte());
         if (trimBy != Trim.By.NOTHING) {
             approximate = body.getByte() != 0;
@@ -56,17 +56,17 @@ final class RoomRetentionEnforcer {
         }
     }
 
-    /** Executes the trim from {@link #readTrim}, and returns the number of removed events. */
+    /** Executes the trim from {@link #loadTrimRequest}, and returns the number of removed events. */
     long applyRequestedTrim(StreamRoom room) {
         isRetention = false;
         return trimBy == Trim.By.NOTHING ? 0 : executeTrim(room, Long.MAX_VALUE);
     }
 
     /**
-     * Applies the room's settings, except the age, which {@link #advance} applies; returns how many events were
+     * Applies the room's settings, except the age, which {@link #trimExpiredEvents} applies; returns how many events were
      * removed.
      */
-    long enforceLimits(StreamRoom room) {
+    long enforceSizeLimits(StreamRoom room) {
         long removed = 0;
         StreamRoom.Config config = room.config;
         if (config.eventsMax() > 0 && room.length > config.eventsMax()) {
@@ -81,9 +81,9 @@ final class RoomRetentionEnforcer {
 
     /**
      * Estimates the bytes that trimming would free after an append of this many events, capped at {@code addedBytes}.
-     * It considers the room's settings and the request from {@link #readTrim}.
+     * It considers the room's settings and the request from {@link #loadTrimRequest}.
      */
-    long freedBy(StreamRoom room, int added, long addedBytes) {
+    long estimateTrimmedBytes(StreamRoom room, int addedEvents, long addedBytes) {
         RoomConsumerGroups groups = room.groups;
         // Assume no gain if the oldest events are in history files, which take almost no memory, or may be retained as
         // dead letters.
@@ -97,7 +97,7 @@ final class RoomRetentionEnforcer {
         }
         long bytesMax = config.bytesMax() > 0 ? config.bytesMax() : Long.MAX_VALUE;
         long protectedFrom = protectedOffset(room);
-        long events = room.length + added;
+        long events = room.length + addedEvents;
         long freed = 0;
         for (int chunkIndex = 0; chunkIndex < room.chunkCount(); chunkIndex++) {
             StreamEventChunk chunk = room.chunk(chunkIndex);
@@ -146,7 +146,7 @@ final class RoomRetentionEnforcer {
                 trimCount = (int) Math.min(trimCount, removedEventsMax - removed);
             }
             if (trimCount > 0 && protectedFrom != Long.MAX_VALUE) {
-                trimCount = Math.min(trimCount, chunk.ceiling(protectedFrom));
+                trimCount = Math.min(trimCount, chunk.ceilingIndex(protectedFrom));
             }
             if (isRetention && trimCount > 0) {
                 retainDeadLetters(room, chunk, trimCount);
@@ -154,7 +154,7 @@ final class RoomRetentionEnforcer {
             if (trimCount < chunk.count()) {
                 if (!approximate && trimCount > 0) {
                     markTrimmed(room, StoredStreamEvent.offset(chunk.event(trimCount - 1)));
-                    store.removeFirst(room, trimCount);
+                    store.removeOldestEvents(room, trimCount);
                     removed += trimCount;
                 }
                 return removed;
@@ -205,7 +205,7 @@ final class RoomRetentionEnforcer {
      * cannot report that offset itself.
      */
     private static long lastOffset(StreamRoom room, SealedHistoryFile first) {
-        long intactOffset = first.intactLastOffset();
+        long intactOffset = first.lastOffsetIfIntact();
         return intactOffset >= 0
                 ? intactOffset
                 : StoredStreamEvent.offset(room.chunk(first.chunkCount() - 1).lastEvent());
@@ -239,9 +239,9 @@ final class RoomRetentionEnforcer {
         return switch (trimBy) {
             case NOTHING -> 0;
             case LENGTH -> (int) Math.max(0, Math.min(chunk.count(), room.length - threshold));
-            case ID -> chunk.ceilingOfId(threshold, thresholdIdNumber);
-            case OFFSET -> chunk.ceiling(threshold);
-            case TIME -> chunk.ceilingOfTime(threshold);
+            case ID -> chunk.ceilingIndexOfId(threshold, thresholdIdNumber);
+            case OFFSET -> chunk.ceilingIndex(threshold);
+            case TIME -> chunk.ceilingIndexOfTime(threshold);
             case BYTES -> trimCountByBytes(room.bytes - threshold, chunk);
         };
     }
@@ -259,10 +259,10 @@ final class RoomRetentionEnforcer {
     }
 
     /** Updates the room's deadline; must be called after each change of its oldest event or its settings. */
-    void schedule(StreamRoom room) {
+    void rescheduleAgeTrim(StreamRoom room) {
         long deadline = deadlineOf(room);
         if (deadline != room.retentionDeadline) {
-            unschedule(room);
+            unscheduleAgeTrim(room);
             room.retentionDeadline = deadline;
             if (deadline != Long.MAX_VALUE) {
                 deadlines.insert(deadline, room.epoch, room.number);
@@ -270,7 +270,7 @@ final class RoomRetentionEnforcer {
         }
     }
 
-    void unschedule(StreamRoom room) {
+    void unscheduleAgeTrim(StreamRoom room) {
         if (room.retentionDeadline != Long.MAX_VALUE) {
             var _ = deadlines.remove(room.retentionDeadline, room.epoch);
             room.retentionDeadline = Long.MAX_VALUE;
@@ -282,7 +282,7 @@ final class RoomRetentionEnforcer {
         if (age == 0 || room.length == 0 || room.firstOffset() >= protectedOffset(room)) {
             return Long.MAX_VALUE;
         }
-        long deadline = StoredStreamEvent.time(room.firstEvent()) + age;
+        long deadline = StoredStreamEvent.appendTimeMillis(room.firstEvent()) + age;
         // A negative deadline means that the sum has overflowed.
         return deadline < 0 ? Long.MAX_VALUE : deadline;
     }
@@ -292,13 +292,13 @@ final class RoomRetentionEnforcer {
     }
 
     /** Removes at most this many events that are too old; returns how many. */
-    long advance(long eventsMax, long now) {
+    long trimExpiredEvents(long eventsMax, long now) {
         long removed = 0;
         while (removed < eventsMax && deadlines.firstMajor() <= now) {
             StreamRoom room = store.roomByNumber(deadlines.firstPayload());
             long cutoffMillis = now - room.config.ageMillisMax() + 1;
             removed += trimForRetention(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
-            schedule(room);
+            rescheduleAgeTrim(room);
         }
         chunks.freeDropped();
         return removed;

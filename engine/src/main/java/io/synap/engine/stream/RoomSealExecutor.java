@@ -62,7 +62,7 @@ final class RoomSealExecutor {
      * Plans the seal of a room's oldest chunks into the given file. Returns null if the room has at most
      * {@code keepBytes} in memory, or too little for a file.
      */
-    static @Nullable Seal nextSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
+    static @Nullable Seal planSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
         long excess = room.unsealedBytes() - keepBytes;
         if (excess <= 0 || !isSealable(room)) {
             return null;
@@ -100,12 +100,12 @@ final class RoomSealExecutor {
      * @param removedBefore a file is due if one of its events was removed before this time
      * @param target the id for the rewritten file
      */
-    static @Nullable Reseal nextReseal(
+    static @Nullable Reseal planReseal(
             StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId target) {
         RoomHistoryFiles files = room.historyFiles;
         for (int at = 0; files != null && at < files.size(); at++) {
             SealedHistoryFile file = files.get(at);
-            if (file.removedAt() < removedBefore && isReadable.test(file.id())) {
+            if (file.erasurePendingSince() < removedBefore && isReadable.test(file.id())) {
                 return new Reseal(Bytes.of(room.name()), room.epoch, file.baseOffset(), file.id(), target);
             }
         }
@@ -125,16 +125,17 @@ final class RoomSealExecutor {
 
     /** Executes {@link OperationType#ROOM_SEAL} or {@link OperationType#ROOM_RESEAL}. */
     void execute(long operation, OperationOutcome outcome) {
-        StreamRoom room = store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        StreamRoom room = store.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         // A different epoch means that the room was recreated after the operation was planned.
-        if (room == null || room.epoch != body.of(operation).getLong()) {
+        if (room == null || room.epoch != body.wrap(operation).getLong()) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         long firstOffset = body.getLong();
+        // A seal continues with its last offset and file id; a reseal with the source and target file ids.
         boolean applied = EncodedOperation.type(operation) == OperationType.ROOM_SEAL
-                ? seal(room, firstOffset, body.getLong(), StreamOperationCodec.readFileId(body))
-                : reseal(
+                ? trySeal(room, firstOffset, body.getLong(), StreamOperationCodec.readFileId(body))
+                : tryReseal(
                         room,
                         firstOffset,
                         StreamOperationCodec.readFileId(body),
@@ -148,7 +149,7 @@ final class RoomSealExecutor {
      * Moves the chunks in an offset range to a history file. Returns false if the plan no longer matches the room, or
      * the file id is in use.
      */
-    private boolean seal(StreamRoom room, long firstOffset, long lastOffset, HistoryFileId id) {
+    private boolean trySeal(StreamRoom room, long firstOffset, long lastOffset, HistoryFileId id) {
         List<StreamEventChunk> oldestChunks = oldestChunks(room, lastOffset, CONTENT_BYTES_MAX);
         if (room.config.compacted()
                 || oldestChunks.isEmpty()
@@ -179,13 +180,13 @@ final class RoomSealExecutor {
     }
 
     private void addToOutline(long event, HistoryFileOutlineWriter outline) {
-        boolean causal = StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL);
+        boolean causal = StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.CAUSAL);
         outline.addEvent(
                 StoredStreamEvent.flags(event),
                 StoredStreamEvent.offset(event),
                 StoredStreamEvent.idMillis(event),
                 StoredStreamEvent.idNumber(event),
-                StoredStreamEvent.time(event),
+                StoredStreamEvent.appendTimeMillis(event),
                 causal ? StoredStreamEvent.appendPosition(event) : 0,
                 StoredStreamEvent.fieldsLength(event));
         for (int code : CAUSE_FIELDS) {
@@ -216,12 +217,12 @@ final class RoomSealExecutor {
      * Replaces the file {@code source} with an erased copy named {@code id}. Returns false if the room no longer uses
      * the source, or the id is in use.
      */
-    private boolean reseal(StreamRoom room, long firstOffset, HistoryFileId source, HistoryFileId id) {
+    private boolean tryReseal(StreamRoom room, long firstOffset, HistoryFileId source, HistoryFileId id) {
         SealedHistoryFile file = ShardHistoryFileTable.find(room, firstOffset, source);
         RoomConsumerGroups groups = room.groups;
         long from = file == null ? firstOffset : file.baseOffset();
         List<Long> deadLetters =
-                groups == null ? List.of() : groups.retainedEvents().sealedIn(source, from);
+                groups == null ? List.of() : groups.retainedEvents().eventsSealedIn(source, from);
         if ((file == null && deadLetters.isEmpty()) || fileTable.references.has(id)) {
             return false;
         }
@@ -230,7 +231,7 @@ final class RoomSealExecutor {
         List<HistoryFileRange> erasedRanges = new ArrayList<>();
         int liveEnd = 0;
         for (long event : deadLetters) {
-            liveEnd = eraseGapBefore(
+            liveEnd = markGapForErasure(
                     erasedRanges,
                     source,
                     liveEnd,
@@ -241,23 +242,24 @@ final class RoomSealExecutor {
             for (outlineReader.of(file, chunk); outlineReader.next(); ) {
                 liveEnd = file.isRemoved(outlineReader.index)
                         ? liveEnd
-                        : eraseGapBefore(erasedRanges, source, liveEnd, outlineReader.position, outlineReader.length);
+                        : markGapForErasure(
+                                erasedRanges, source, liveEnd, outlineReader.position, outlineReader.length);
             }
         }
         int length = file != null ? file.contentLength() : SealedEventReference.contentLength(deadLetters.getFirst());
-        var _ = eraseGapBefore(erasedRanges, source, liveEnd, length, 0);
-        fileTable.references.store().addErased(id, source, length, erasedRanges);
+        var _ = markGapForErasure(erasedRanges, source, liveEnd, length, 0);
+        fileTable.references.store().addCopyWithErasedRanges(id, source, length, erasedRanges);
         if (file != null) {
             fileTable.rename(file, id);
         }
         if (groups != null) {
-            groups.retainedEvents().moveTo(deadLetters, id, file == null);
+            groups.retainedEvents().repointToFile(deadLetters, id, file == null);
         }
         return true;
     }
 
     /** Marks the gap between the previous live range and this range for erasure. Returns the end of this range. */
-    private static int eraseGapBefore(
+    private static int markGapForErasure(
             List<HistoryFileRange> erasedRanges, HistoryFileId source, int liveEnd, int position, int length) {
         if (position > liveEnd) {
             erasedRanges.add(new HistoryFileRange(source, liveEnd, position - liveEnd));

@@ -41,7 +41,7 @@ final class RoomSliceReader {
             StreamEventChunk chunk = room.chunk(chunkIndex);
             boolean needsLoad = withFields && chunk.historyFile != null;
             int count = chunk.count();
-            for (int index = chunk.ceiling(from); index < count; index++) {
+            for (int index = chunk.ceilingIndex(from); index < count; index++) {
                 long event = chunk.event(index);
                 long offset = StoredStreamEvent.offset(event);
                 if (offset > to) {
@@ -76,7 +76,7 @@ final class RoomSliceReader {
         for (int chunkIndex = room.chunkOf(from); chunkIndex >= 0; chunkIndex--) {
             StreamEventChunk chunk = room.chunk(chunkIndex);
             boolean needsLoad = withFields && chunk.historyFile != null;
-            int index = chunk.ceiling(from);
+            int index = chunk.ceilingIndex(from);
             if (index == chunk.count() || StoredStreamEvent.offset(chunk.event(index)) > from) {
                 index--;
             }
@@ -119,7 +119,7 @@ final class RoomSliceReader {
     }
 
     private static long readBytes(long event) {
-        if (!StoredStreamEvent.has(event, StoredStreamEvent.LARGE)) {
+        if (!StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.LARGE)) {
             return StoredStreamEvent.bytes(event) - StreamEventChunk.SLOT_BYTES;
         }
         return StoredStreamEvent.fieldsLength(event);

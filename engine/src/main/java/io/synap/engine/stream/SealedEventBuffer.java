@@ -34,18 +34,18 @@ final class SealedEventBuffer {
         boolean large = (flags & StoredStreamEvent.LARGE) != 0;
         int head = StoredStreamEvent.headerLength(flags);
         int length = head + (large ? Long.BYTES : SealedEventReference.length(sealed));
-        long block = buffer.ensure(used + StreamEventChunk.HEADER_BYTES + length, used) + used;
+        long block = buffer.ensureCapacity(used + StreamEventChunk.HEADER_BYTES + length, used) + used;
         long event = block + StreamEventChunk.HEADER_BYTES;
         if (!(large ? readLarge(sealed, store, event + head) : read(sealed, store, event + head))) {
             return -1;
         }
-        RawMemory.copy(StoredStreamEvent.block(sealed), block, StreamEventChunk.HEADER_BYTES);
+        RawMemory.copy(StoredStreamEvent.chunkBlockAddress(sealed), block, StreamEventChunk.HEADER_BYTES);
         RawMemory.copy(sealed, event, head);
         StoredStreamEvent.updateBlockOffset(event, block);
         RawMemory.putShort(event + EVENT_LENGTH_OFFSET, (short) length);
         RawMemory.putByte(event + EVENT_FLAGS_OFFSET, (byte) flags);
         int fields = 0;
-        for (cursor.of(event); fields <= StoredStreamEvent.FIELDS_COUNTED_MAX && cursor.next(); ) {
+        for (cursor.of(event); fields <= StoredStreamEvent.STORED_FIELD_COUNT_MAX && cursor.next(); ) {
             fields++;
         }
         RawMemory.putByte(event + FIELD_COUNT_OFFSET, (byte) fields);
@@ -56,7 +56,7 @@ final class SealedEventBuffer {
     private static boolean read(long sealed, HistoryFileStore store, long target) {
         int length = SealedEventReference.length(sealed);
         return length == 0
-                || store.read(
+                || store.readIfInMemory(
                         SealedEventReference.fileId(sealed), SealedEventReference.position(sealed), length, target);
     }
 
@@ -67,7 +67,7 @@ final class SealedEventBuffer {
         long value = largeValues.create(length);
         for (int at = 0; at < length; at += LargeValueAllocator.CHUNK_BYTES) {
             int part = Math.min(LargeValueAllocator.CHUNK_BYTES, length - at);
-            if (!store.read(fileId, position + at, part, LargeValueAllocator.address(value, at))) {
+            if (!store.readIfInMemory(fileId, position + at, part, LargeValueAllocator.address(value, at))) {
                 largeValues.disown(value);
                 return false;
             }
@@ -92,6 +92,6 @@ final class SealedEventBuffer {
     /** Removes the events and frees their memory. */
     void free() {
         clear();
-        buffer.shrinkTo(0);
+        buffer.releaseIfLargerThan(0);
     }
 }

@@ -127,7 +127,7 @@ public final class ShardHistory {
      * {@code keepBytes} in memory, or too little for a file.
      */
     public @Nullable Seal nextSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
-        return RoomSealExecutor.nextSeal(room, keepBytes, fileId);
+        return RoomSealExecutor.planSeal(room, keepBytes, fileId);
     }
 
     /**
@@ -143,7 +143,7 @@ public final class ShardHistory {
     /** Returns the next due reseal, skipping the history files that cannot be read. */
     public @Nullable Reseal nextReseal(
             StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId fileId) {
-        return RoomSealExecutor.nextReseal(room, removedBefore, isReadable, fileId);
+        return RoomSealExecutor.planReseal(room, removedBefore, isReadable, fileId);
     }
 
     /**
@@ -175,10 +175,10 @@ public final class ShardHistory {
                 .roomIndex()
                 .of(EncodedOperation.database(operation))
                 .rooms
-                .find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+                .find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         RoomConsumerGroups groups = room == null ? null : room.groups;
         SharedConsumerGroup group =
-                groups == null ? null : groups.find(body.of(operation).bytes(), body.bytesLength());
+                groups == null ? null : groups.find(body.wrap(operation).nextBytesAddress(), body.lastBytesLength());
         if (groups != null && group != null && (group.room.historyFiles != null || groups.hasRetainedEvents())) {
             new GroupDeliveryStager(fileTable.fieldReader, group, body)
                     .stage(EncodedOperation.type(operation), Math.max(now, shardTime.getAsLong()));

@@ -68,7 +68,7 @@ final class ShardHistoryFileTable {
         units.add(file);
         causes.add(room, file);
         updateCounters(room, file, 1);
-        if (file.removedAt() != SealedHistoryFile.NEVER) {
+        if (file.erasurePendingSince() != SealedHistoryFile.NEVER) {
             candidates.markResealable(room);
         }
     }
@@ -152,7 +152,7 @@ final class ShardHistoryFileTable {
         units.beforeChange(file);
         references.retain(id, file.contentLength());
         references.release(file.id());
-        file.rename(id);
+        file.markResealed(id);
         decodedChunks.clear();
     }
 

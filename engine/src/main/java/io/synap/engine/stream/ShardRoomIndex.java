@@ -122,7 +122,7 @@ public final class ShardRoomIndex {
 
     void move(StreamRoom room, int database, byte[] name) {
         remove(room);
-        room.moveTo(getOrCreate(database), name);
+        room.setDatabaseAndName(getOrCreate(database), name);
         add(room);
     }
 
@@ -140,7 +140,7 @@ public final class ShardRoomIndex {
         first.database.set(secondDatabase, units);
         second.database.set(firstDatabase, units);
         for (StreamRoom room : excludedRooms) {
-            room.moveTo(room.database() == firstDatabase ? first : second, room.name());
+            room.setDatabaseAndName(room.database() == firstDatabase ? first : second, room.name());
             add(room);
         }
     }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link ConsumerGroupStore} executes the operations of shared consumer groups.
  * </ul>
  *
- * <p>{@link #advance} applies retention by age and fires the groups' timers. Changes depend only on the operations and
+ * <p>{@link #fireDueTimers} applies retention by age and fires the groups' timers. Changes depend only on the operations and
  * their time, and no operation reads a file, so replay gives the same state.
  *
  * <p>The state consists of the rooms, their chunks, the outlines of sealed events, and the groups. The correlation,
@@ -138,7 +138,7 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     /** The rooms whose names follow this one, in the unsigned order of their names; all rooms for null. */
-    public Iterable<StreamRoom> after(byte @Nullable [] name) {
+    public Iterable<StreamRoom> roomsAfter(byte @Nullable [] name) {
         return roomIndex.of(selectedDatabase).rooms.after(name);
     }
 
@@ -154,8 +154,8 @@ public final class ShardStreamStore implements DataTypeStore {
      * @param period identifies the period of pressure
      * @return false if the operation must not be applied; the room is signalled when the group has fewer entries
      */
-    public boolean throttle(long operation, long period) {
-        return groups.throttle(operation, period);
+    public boolean throttleAndAdmit(long operation, long period) {
+        return groups.throttleAndAdmit(operation, period);
     }
 
     /** The number of shared groups. From any thread. */
@@ -187,13 +187,13 @@ public final class ShardStreamStore implements DataTypeStore {
      * @return the position for the next call, or -1 if there are no more events now
      * @throws io.synap.protocol.tiering.HistoryFileCacheMissException if fields must be loaded before the first event can be passed
      */
-    public long correlated(long id, int length, long after, int limit, RoomEventSink sink) {
+    public long findByCorrelationId(long id, int length, long after, int limit, RoomEventSink sink) {
         return correlationIndex.find(
                 StreamEventFieldFormat.CORRELATION_ID, id, length, after, limit, historyFiles, sink);
     }
 
-    /** Like {@link #correlated}, for events with this causation_id. */
-    public long caused(long id, int length, long after, int limit, RoomEventSink sink) {
+    /** Like {@link #findByCorrelationId}, for events with this causation_id. */
+    public long findByCausationId(long id, int length, long after, int limit, RoomEventSink sink) {
         return correlationIndex.find(StreamEventFieldFormat.CAUSATION_ID, id, length, after, limit, historyFiles, sink);
     }
 
@@ -202,24 +202,24 @@ public final class ShardStreamStore implements DataTypeStore {
         historyFiles.now = now;
         switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> roomExecutor.configure(operation, sequence, now, outcome);
-            case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> roomExecutor.delete(operation, outcome);
-            case OperationType.ROOM_EXPIRE -> expire(operation, outcome);
-            case OperationType.ROOM_MOVE -> move(operation, outcome);
+            case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> roomExecutor.deleteRoom(operation, outcome);
+            case OperationType.ROOM_EXPIRE -> setOrClearTtl(operation, outcome);
+            case OperationType.ROOM_MOVE -> renameRoom(operation, outcome);
             // This marker changes no data. It is only recorded in the log.
             case OperationType.ROOM_LEFT -> outcome.markApplied(0);
             case OperationType.ROOM_LOAD, OperationType.ROOM_LOAD_PART -> copier.load(operation, sequence, outcome);
             case OperationType.ROOM_APPEND -> roomExecutor.append(operation, sequence, now, outcome, sink);
             case OperationType.ROOM_TRIM -> roomExecutor.trim(operation, outcome);
-            case OperationType.ROOM_REMOVE -> roomExecutor.remove(operation, outcome);
-            case OperationType.ROOM_SET_ID -> roomExecutor.setId(operation, outcome);
+            case OperationType.ROOM_REMOVE -> roomExecutor.removeEventsById(operation, outcome);
+            case OperationType.ROOM_SET_ID -> roomExecutor.setLastId(operation, outcome);
             case OperationType.ROOM_SEAL, OperationType.ROOM_RESEAL -> sealExecutor.execute(operation, outcome);
             default -> groups.execute(operation, sequence, now, outcome, sink);
         }
     }
 
     /** Sets or clears a room's TTL. */
-    private void expire(long operation, OperationOutcome outcome) {
-        StreamRoom room = find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+    private void setOrClearTtl(long operation, OperationOutcome outcome) {
+        StreamRoom room = find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         if (room == null) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
@@ -234,9 +234,9 @@ public final class ShardStreamStore implements DataTypeStore {
      * Renames a room, possibly from another database. The operation's key is the target name, and its body holds the
      * source database and name. Waiting clients are woken under both names.
      */
-    private void move(long operation, OperationOutcome outcome) {
-        byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        StreamRoom room = roomIndex.of(body.of(operation).getByte()).rooms.find(body.array());
+    private void renameRoom(long operation, OperationOutcome outcome) {
+        byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
+        StreamRoom room = roomIndex.of(body.wrap(operation).getByte()).rooms.find(body.getByteArray());
         if (room == null || roomIndex.of(selectedDatabase).rooms.find(name) != null) {
             outcome.markRejected(room == null ? ErrorCode.ROOM_NOT_FOUND : ErrorCode.ROOM_EXISTS, 0);
             return;
@@ -249,10 +249,10 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     /** Executes the part of {@link OperationType#SWAP_DATABASES} for rooms. */
-    public void swap(long operation) {
+    public void swapDatabases(long operation) {
         List<Bytes> excludedNames = new ArrayList<>();
-        for (body.of(operation); body.hasMore(); ) {
-            excludedNames.add(Bytes.of(RawMemory.toArray(body.shortBytes(), body.bytesLength())));
+        for (body.wrap(operation); body.hasMore(); ) {
+            excludedNames.add(Bytes.of(RawMemory.toArray(body.nextShortBytesAddress(), body.lastBytesLength())));
         }
         roomIndex.swap(EncodedOperation.database(operation), (int) EncodedOperation.argument(operation), excludedNames);
     }
@@ -260,9 +260,9 @@ public final class ShardStreamStore implements DataTypeStore {
     @Override
     public long growth(long operation, long now) {
         return switch (EncodedOperation.type(operation)) {
-            case OperationType.ROOM_APPEND -> roomExecutor.growth(operation, now);
+            case OperationType.ROOM_APPEND -> roomExecutor.estimateAppendGrowth(operation, now);
             case OperationType.ROOM_CONFIGURE ->
-                find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)) == null
+                find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)) == null
                         ? StreamRoom.OVERHEAD_BYTES + (long) EncodedOperation.keyLength(operation)
                         : 0;
             case OperationType.ROOM_SEAL, OperationType.ROOM_RESEAL -> 0;
@@ -273,7 +273,7 @@ public final class ShardStreamStore implements DataTypeStore {
     /** The size of the event that an append of a single event would replace by compaction; 0 if there is none. */
     public long replacedBytes(StreamRoom room, long appendOperation, long now) {
         CompactionKeyIndex keys = room.compactionIndex;
-        StreamEventFieldCursor fields = roomExecutor.singleEvent(appendOperation, now);
+        StreamEventFieldCursor fields = roomExecutor.singleEventFields(appendOperation, now);
         // With -1, the lookup excludes no offset.
         long offset = keys != null && fields != null && fields.seek(StreamEventFieldFormat.KEY)
                 ? keys.find(room, fields, -1)
@@ -282,13 +282,13 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     /** Why the events of an append would be rejected, for example for their ids; null if they would not. Changes nothing. */
-    public @Nullable ErrorCode rejection(long appendOperation, long now) {
-        return roomExecutor.rejection(appendOperation, now);
+    public @Nullable ErrorCode validateAppend(long appendOperation, long now) {
+        return roomExecutor.validateAppend(appendOperation, now);
     }
 
     /** Whether an append has a single event, and that lacks the field with this code. */
-    public boolean lacksField(long appendOperation, int code, long now) {
-        StreamEventFieldCursor fields = roomExecutor.singleEvent(appendOperation, now);
+    public boolean isSingleEventWithoutField(long appendOperation, int code, long now) {
+        StreamEventFieldCursor fields = roomExecutor.singleEventFields(appendOperation, now);
         return fields != null && !fields.seek(code);
     }
 
@@ -296,7 +296,7 @@ public final class ShardStreamStore implements DataTypeStore {
      * Makes all rooms and groups skip the offsets, ids and delivery numbers that writes lost in a crash may have used.
      */
     @Override
-    public void skip() {
+    public void skipPossiblyLostIds() {
         for (StreamRoom room : roomIndex.all()) {
             chunks.units.beforeChange(room);
             room.skipPending = true;
@@ -313,19 +313,19 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     @Override
-    public long advance(long limit, long sequence, long now) {
+    public long fireDueTimers(long limit, long sequence, long now) {
         historyFiles.now = now;
-        long processed = retention.advance(limit, now);
-        return processed + groups.advance(limit - processed, now);
+        long processed = retention.trimExpiredEvents(limit, now);
+        return processed + groups.fireDueTimers(limit - processed, now);
     }
 
     /**
      * Must be called when the events that a room's groups protect have changed: removes events that were only kept for
      * the groups, and updates the room's deadline.
      */
-    void onProtectionChanged(StreamRoom room) {
-        var _ = retention.enforceLimits(room);
-        retention.schedule(room);
+    void reapplyRetention(StreamRoom room) {
+        var _ = retention.enforceSizeLimits(room);
+        retention.rescheduleAgeTrim(room);
         chunks.freeDropped();
     }
 
@@ -376,9 +376,9 @@ public final class ShardStreamStore implements DataTypeStore {
         addUsedBytes(-StreamRoom.OVERHEAD_BYTES - room.name().length);
     }
 
-    StreamEventChunk openChunk(StreamRoom room, long offset, long millis, int length) {
+    StreamEventChunk openChunk(StreamRoom room, long offset, long idMillis, int length) {
         addUsedBytes(StreamEventChunk.OVERHEAD_BYTES);
-        return chunks.open(room, offset, millis, length);
+        return chunks.open(room, offset, idMillis, length);
     }
 
     /** Removes a chunk with all its events from a room. */
@@ -396,7 +396,7 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     /** Removes this many events from the start of a room's first chunk, which must have more events than that. */
-    void removeFirst(StreamRoom room, int count) {
+    void removeOldestEvents(StreamRoom room, int count) {
         StreamEventChunk chunk = room.chunk(0);
         if (chunk.historyFile != null) {
             historyFiles.removeEvents(chunk, 0, count);
@@ -412,12 +412,12 @@ public final class ShardStreamStore implements DataTypeStore {
     void removeAt(StreamRoom room, int chunkIndex, long offset) {
         StreamEventChunk chunk = room.chunk(chunkIndex);
         if (chunk.historyFile != null) {
-            historyFiles.removeEvents(chunk, chunk.ceiling(offset), 1);
+            historyFiles.removeEvents(chunk, chunk.ceilingIndex(offset), 1);
         } else if (chunk.count() == 1) {
             dropChunk(room, chunkIndex);
         } else {
             chunks.units.beforeChange(chunk);
-            removeEvent(room, chunk, chunk.ceiling(offset));
+            removeEvent(room, chunk, chunk.ceilingIndex(offset));
         }
     }
 

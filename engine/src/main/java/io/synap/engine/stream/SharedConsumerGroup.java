@@ -129,19 +129,19 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     /** The number of events that were not delivered to the group yet. */
     public long lag() {
         long next = GroupReadExecutor.nextUndeliveredOffset(this);
-        return next < 0 ? 0 : room.lengthFrom(next);
+        return next < 0 ? 0 : room.countLiveEventsFrom(next);
     }
 
     /**
      * The distance in offsets from the group's cursor, or from the room's first event if that is later, to the room's
      * end. Unlike {@link #lag}, it includes events that were removed in between.
      */
-    public long consumerLag() {
-        return room.countFrom(cursor);
+    public long offsetLag() {
+        return room.countOffsetsFrom(cursor);
     }
 
     /** Whether it has its maximum of pending events, so that no further event becomes pending. */
-    public boolean isFull() {
+    public boolean isAtPendingLimit() {
         return pendingCount() >= config.pendingMax();
     }
 
@@ -152,12 +152,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The number of pending events available for the next read. */
     public long availableCount() {
-        return pendingEntries.available();
+        return pendingEntries.availableCount();
     }
 
     /** The number of pending events in a redelivery delay. */
     public long delayedCount() {
-        return pendingEntries.delayed();
+        return pendingEntries.delayedCount();
     }
 
     public long deadLetterCount() {
@@ -165,7 +165,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /** The last redrive in the background, running or not; null if there was none. */
-    public @Nullable RedriveJob redrive() {
+    public @Nullable RedriveJob lastRedriveJob() {
         return redrive;
     }
 
@@ -204,12 +204,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /** The dead letter with this offset, see {@link PendingStreamEntry}; 0 if there is none. */
-    public long deadLetter(long offset) {
+    public long deadLetterAt(long offset) {
         return pendingEntries.deadLetters.get(offset);
     }
 
     /** The failures of a pending event or a dead letter, see {@link DeliveryFailureHistory}; 0 if there are none. */
-    public static long failures(long pending) {
+    public static long failureHistory(long pending) {
         return PendingStreamEntry.failures(pending);
     }
 
@@ -227,17 +227,17 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /** The offset of the first pending event whose id is not below this one; -1 if there is none. */
-    public long pendingCeilingOfId(long millis, long idNumber) {
-        return pendingEntries.ceilingOfId(millis, idNumber);
+    public long pendingCeilingOfId(long idMillis, long idNumber) {
+        return pendingEntries.ceilingOfId(idMillis, idNumber);
     }
 
     /** The lowest offset of a pending event; -1 if there is none. */
-    public long firstPending() {
+    public long firstPendingOffset() {
         return pendingEntries.pending.ceiling(0);
     }
 
     /** The highest offset of a pending event; -1 if there is none. */
-    public long lastPending() {
+    public long lastPendingOffset() {
         return pendingEntries.pending.floor(Long.MAX_VALUE);
     }
 
@@ -279,7 +279,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The lowest offset that retention must keep; Long.MAX_VALUE if it may remove everything. */
     long protectedOffset() {
-        if (!config.protectsEvents()) {
+        if (!config.retainsUnprocessed()) {
             return Long.MAX_VALUE;
         }
         long oldest = pendingEntries.pending.ceiling(retainedBelow);
@@ -291,7 +291,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /** Returns the group's next timer deadline, or Long.MAX_VALUE if there is none. */
-    long deadline() {
+    long nextDeadline() {
         long first = pendingEntries.firstDeadline();
         return redrive == null ? first : Math.min(first, redrive.dueMillis());
     }

@@ -63,38 +63,39 @@ public final class StoredStreamEvent {
     /** The event is a temporary copy of a sealed event with its fields, and not part of the state. */
     static final int LOADED = 1 << 6;
 
-    static final int FIELDS_COUNTED_MAX = 254;
+    static final int STORED_FIELD_COUNT_MAX = 254;
 
     private StoredStreamEvent() {}
 
     /** Returns the event's offset in the room, counted from 0. */
     public static long offset(long event) {
-        return StreamEventChunk.baseOffset(block(event)) + RawMemory.getUnsignedShort(event + OFFSET_DELTA_FIELD);
+        return StreamEventChunk.baseOffset(chunkBlockAddress(event))
+                + RawMemory.getUnsignedShort(event + OFFSET_DELTA_FIELD);
     }
 
     /** The milliseconds of its id, unsigned. */
     public static long idMillis(long event) {
-        return StreamEventChunk.baseMillis(block(event))
+        return StreamEventChunk.baseMillis(chunkBlockAddress(event))
                 + (RawMemory.getInt(event + MILLIS_DELTA_OFFSET) & 0xffff_ffffL);
     }
 
     /** The sequence number of its id, unsigned. */
     public static long idNumber(long event) {
-        return has(event, WIDE_NUMBER)
+        return hasAnyFlag(event, WIDE_NUMBER)
                 ? RawMemory.getLong(event + HEADER_BYTES)
                 : RawMemory.getInt(event + ID_NUMBER_OFFSET) & 0xffff_ffffL;
     }
 
     /** When it was appended, in milliseconds since 1970. */
-    public static long time(long event) {
-        return has(event, OWN_TIME)
-                ? RawMemory.getLong(event + HEADER_BYTES + (has(event, WIDE_NUMBER) ? 8 : 0))
+    public static long appendTimeMillis(long event) {
+        return hasAnyFlag(event, OWN_TIME)
+                ? RawMemory.getLong(event + HEADER_BYTES + (hasAnyFlag(event, WIDE_NUMBER) ? 8 : 0))
                 : idMillis(event);
     }
 
     /** The size of all its fields in the format of {@link io.synap.protocol.operation.StreamEventFieldFormat}. */
     public static int fieldsLength(long event) {
-        if (!has(event, LARGE | SEALED)) {
+        if (!hasAnyFlag(event, LARGE | SEALED)) {
             return length(event) - headerLength(flags(event));
         }
         return isSealed(event) ? SealedEventReference.length(event) : LargeValueAllocator.length(largeValue(event));
@@ -103,7 +104,7 @@ public final class StoredStreamEvent {
     /** The number of fields. */
     public static int fieldCount(long event) {
         int storedCount = RawMemory.getUnsignedByte(event + FIELD_COUNT_OFFSET);
-        if (storedCount <= FIELDS_COUNTED_MAX) {
+        if (storedCount <= STORED_FIELD_COUNT_MAX) {
             return storedCount;
         }
         int count = 0;
@@ -124,7 +125,7 @@ public final class StoredStreamEvent {
      * {@link IllegalStateException}.
      */
     public static boolean isSealed(long event) {
-        return has(event, SEALED);
+        return hasAnyFlag(event, SEALED);
     }
 
     /**
@@ -132,7 +133,7 @@ public final class StoredStreamEvent {
      * is not accounted elsewhere.
      */
     public static boolean isLoaded(long event) {
-        return has(event, LOADED);
+        return hasAnyFlag(event, LOADED);
     }
 
     /** Copies the fields of an event that is not large. */
@@ -198,7 +199,7 @@ public final class StoredStreamEvent {
         return RawMemory.getUnsignedByte(event + FLAGS_OFFSET);
     }
 
-    static boolean has(long event, int flag) {
+    static boolean hasAnyFlag(long event, int flag) {
         return (flags(event) & flag) != 0;
     }
 
@@ -227,11 +228,11 @@ public final class StoredStreamEvent {
 
     /** Returns the event's logical size, which is equal on every replica and is not changed by sealing. */
     static long bytes(long event) {
-        if (!has(event, LARGE | SEALED)) {
+        if (!hasAnyFlag(event, LARGE | SEALED)) {
             return length(event) + (long) StreamEventChunk.SLOT_BYTES;
         }
         int length = fieldsLength(event);
-        long fields = has(event, LARGE) ? ADDRESS_BYTES + LargeValueAllocator.bytes(length) : length;
+        long fields = hasAnyFlag(event, LARGE) ? ADDRESS_BYTES + LargeValueAllocator.bytes(length) : length;
         return headerLength(flags(event)) + fields + StreamEventChunk.SLOT_BYTES;
     }
 
@@ -241,7 +242,7 @@ public final class StoredStreamEvent {
     }
 
     /** Returns the address of the chunk block that contains the event. */
-    static long block(long event) {
+    static long chunkBlockAddress(long event) {
         return event - RawMemory.getUnsignedShort(event);
     }
 }

@@ -57,22 +57,23 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     /** Adds a chunk to a room, for a first event of this length. */
     StreamEventChunk open(StreamRoom room, long offset, long millis, int length) {
-        StreamEventChunk chunk =
-                registerAndAllocate(new StreamEventChunk(room, offset, /* retained= */ false), millis, length);
+        StreamEventChunk chunk = registerAndAllocate(
+                new StreamEventChunk(room, offset, /* holdsRetainedDeadLetters= */ false), millis, length);
         room.addChunk(chunk);
         return chunk;
     }
 
     /** Creates a chunk for {@link RetainedDeadLetterEvents}. */
     StreamEventChunk openRetained(StreamRoom room, long offset, long millis, int length) {
-        return registerAndAllocate(new StreamEventChunk(room, offset, /* retained= */ true), millis, length);
+        return registerAndAllocate(
+                new StreamEventChunk(room, offset, /* holdsRetainedDeadLetters= */ true), millis, length);
     }
 
     /** Copies a large value. */
     long copyOfLarge(long largeValue) {
         int length = LargeValueAllocator.length(largeValue);
         long copy = largeValues.create(length);
-        LargeValueAllocator.copyBetween(largeValue, copy, length);
+        LargeValueAllocator.copyPrefix(largeValue, copy, length);
         return copy;
     }
 
@@ -132,11 +133,11 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     /** Releases the data that an event refers to, and removes it from the indexes. */
     void releaseEvent(StreamEventChunk chunk, long event, @Nullable CompactionKeyIndex keys) {
-        if (StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL)) {
+        if (StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.CAUSAL)) {
             // CAUSAL marks an event with a correlation_id or causation_id.
             chunk.correlationItems -= correlationIndex.remove(event);
         }
-        if (keys != null && StoredStreamEvent.has(event, StoredStreamEvent.KEYED) && keys.remove(event)) {
+        if (keys != null && StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.KEYED) && keys.remove(event)) {
             chunk.keyItems--;
         }
         if (StoredStreamEvent.isLarge(event)) {
@@ -147,7 +148,7 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     /** Does a small part of the housekeeping; returns true if there is more to do. */
     boolean reclaimMemory() {
         boolean more = freeDroppedWithinBudget(STEPS_PER_SLICE);
-        more |= largeValues.freeUnused(LARGE_CHUNKS_PER_SLICE);
+        more |= largeValues.freeUnreferenced(LARGE_CHUNKS_PER_SLICE);
         more |= slab.defragment(this);
         return freeRetired() || more;
     }
@@ -167,18 +168,18 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     public void move(long block) {
         StreamEventChunk chunk = chunksByNumber.get(StreamEventChunk.numberOf(block));
         if (chunk != null && chunk.block == block) {
-            chunk.move(slab);
+            chunk.relocate(slab);
         }
     }
 
     /** Removes everything, and frees it later. */
     void reset(SlabAllocator nodes) {
-        retiredSlabs.add(slab.takeAll());
-        retiredSlabs.add(nodes.takeAll());
+        retiredSlabs.add(slab.detachAll());
+        retiredSlabs.add(nodes.detachAll());
         while (retiredLargeValues != 0) {
             retiredLargeValues = largeValues.releaseFirst(retiredLargeValues);
         }
-        retiredLargeValues = largeValues.takeOwned();
+        retiredLargeValues = largeValues.detachOwnedValues();
         chunksByNumber.clear();
         droppedChunks.clear();
         releasedEvents = 0;

@@ -41,12 +41,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     static final int HEADER_BYTES = 24;
     private static final int BLOCK_BYTES_MIN = 192;
     private static final int BLOCK_BYTES_MAX = 32_736;
-    private static final int FILLED_BYTES_MAX = BLOCK_BYTES_MAX - HEADER_BYTES;
+    private static final int APPENDED_BYTES_MAX = BLOCK_BYTES_MAX - HEADER_BYTES;
 
     final StreamRoom room;
     final long baseOffset;
     /** Whether the chunk holds events that were trimmed from the room, but are kept because they are dead letters. */
-    private final boolean retained;
+    private final boolean holdsRetainedDeadLetters;
     /** Its number in the shard's table of chunks. */
     int number;
 
@@ -87,10 +87,10 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     @Nullable
     SealedHistoryFile historyFile;
 
-    StreamEventChunk(StreamRoom room, long baseOffset, boolean retained) {
+    StreamEventChunk(StreamRoom room, long baseOffset, boolean holdsRetainedDeadLetters) {
         this.room = room;
         this.baseOffset = baseOffset;
-        this.retained = retained;
+        this.holdsRetainedDeadLetters = holdsRetainedDeadLetters;
     }
 
     static long baseOffset(long block) {
@@ -121,13 +121,13 @@ final class StreamEventChunk extends CopyOnWriteUnit {
      * them, because retention no longer applies to it.
      */
     long bytesOf(long event) {
-        return retained && StoredStreamEvent.isSealed(event)
+        return holdsRetainedDeadLetters && StoredStreamEvent.isSealed(event)
                 ? StoredStreamEvent.length(event) + (long) SLOT_BYTES
                 : StoredStreamEvent.bytes(event);
     }
 
     /** The size of everything ever added. */
-    int filled() {
+    int appendedBytes() {
         return appendedBytes;
     }
 
@@ -145,7 +145,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     /** The index of the first existing event whose offset is not below this one; {@link #count} if there is none. */
-    int ceiling(long offset) {
+    int ceilingIndex(long offset) {
         int low = 0;
         int high = count();
         // Try the direct index first. It is right unless events were removed from the chunk.
@@ -166,7 +166,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     /** The existing event with this offset; 0 if there is none. */
     long find(long offset) {
-        int index = ceiling(offset);
+        int index = ceilingIndex(offset);
         if (index == count()) {
             return 0;
         }
@@ -175,12 +175,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     /** The index of the first existing event whose id is not below this one; {@link #count} if there is none. */
-    int ceilingOfId(long millis, long number) {
+    int ceilingIndexOfId(long idMillis, long number) {
         int low = 0;
         int high = count();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (StoredStreamEvent.compareId(event(middle), millis, number) < 0) {
+            if (StoredStreamEvent.compareId(event(middle), idMillis, number) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -192,12 +192,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /**
      * The index of the first existing event that was not appended before this time; {@link #count} if there is none.
      */
-    int ceilingOfTime(long time) {
+    int ceilingIndexOfTime(long time) {
         int low = 0;
         int high = count();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (StoredStreamEvent.time(event(middle)) < time) {
+            if (StoredStreamEvent.appendTimeMillis(event(middle)) < time) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -210,11 +210,11 @@ final class StreamEventChunk extends CopyOnWriteUnit {
      * Whether an event of this length may be added. Its id's milliseconds must also fit into 32 bits, relative to the
      * chunk's base.
      */
-    boolean canHold(int length, long offset, long millis) {
+    boolean canHold(int length, long offset, long idMillis) {
         return !holdsLargeEvent
-                && appendedBytes + length + SLOT_BYTES <= FILLED_BYTES_MAX
+                && appendedBytes + length + SLOT_BYTES <= APPENDED_BYTES_MAX
                 && offset - baseOffset < EVENTS_MAX
-                && (millis - baseMillis(block)) >>> 32 == 0;
+                && (idMillis - baseMillis(block)) >>> 32 == 0;
     }
 
     /** Allocates the block for a first event of this length. */
@@ -235,7 +235,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
      * Reserves space for an event of this length and returns its address. The caller writes the flags, id and fields,
      * then calls {@link #commit}.
      */
-    long reserve(SlabAllocator slab, int length, long offset, long millis) {
+    long reserve(SlabAllocator slab, int length, long offset, long idMillis) {
         int requiredBytes = writeOffset + length + (endSlot + 1) * SLOT_BYTES;
         if (requiredBytes > capacity) {
             resize(slab, Math.max(requiredBytes, Math.min(2 * capacity, BLOCK_BYTES_MAX)));
@@ -244,7 +244,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         RawMemory.putShort(event, (short) writeOffset);
         RawMemory.putShort(event + EVENT_LENGTH_OFFSET, (short) length);
         RawMemory.putShort(event + OFFSET_DELTA_FIELD, (short) (offset - baseOffset));
-        RawMemory.putInt(event + EVENT_MILLIS_DELTA_OFFSET, (int) (millis - baseMillis(block)));
+        RawMemory.putInt(event + EVENT_MILLIS_DELTA_OFFSET, (int) (idMillis - baseMillis(block)));
         return event;
     }
 
@@ -258,7 +258,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         liveBytes += length;
         bytes += bytesOf(event);
         holdsLargeEvent |= StoredStreamEvent.isLarge(event);
-        hasExternalReferences |= StoredStreamEvent.has(
+        hasExternalReferences |= StoredStreamEvent.hasAnyFlag(
                 event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
     }
 
@@ -273,9 +273,9 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     private void resize(SlabAllocator slab, int newCapacity) {
         long oldBlock = block;
         int oldCapacity = capacity;
-        long millis = baseMillis(oldBlock);
+        long idMillis = baseMillis(oldBlock);
         allocate(slab, newCapacity);
-        RawMemory.putLong(block + BASE_MILLIS_OFFSET, millis);
+        RawMemory.putLong(block + BASE_MILLIS_OFFSET, idMillis);
         RawMemory.copy(oldBlock + HEADER_BYTES, block + HEADER_BYTES, writeOffset - HEADER_BYTES);
         int directoryBytes = endSlot * SLOT_BYTES;
         RawMemory.copy(oldBlock + oldCapacity - directoryBytes, block + capacity - directoryBytes, directoryBytes);
@@ -307,9 +307,9 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         int newCapacity = HEADER_BYTES + liveBytes + count * SLOT_BYTES;
         int oldFirstSlot = firstSlot;
         int oldCapacity = capacity;
-        long millis = baseMillis(oldBlock);
+        long idMillis = baseMillis(oldBlock);
         allocate(slab, newCapacity);
-        RawMemory.putLong(block + BASE_MILLIS_OFFSET, millis);
+        RawMemory.putLong(block + BASE_MILLIS_OFFSET, idMillis);
         long at = block + HEADER_BYTES;
         for (int i = 0; i < count; i++) {
             long event = oldBlock
@@ -327,7 +327,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     /** Relocates the block; see {@link SlabAllocator#defragment}. */
-    void move(SlabAllocator slab) {
+    void relocate(SlabAllocator slab) {
         long oldBlock = block;
         block = slab.allocate(capacity);
         RawMemory.copy(oldBlock, block, capacity);
@@ -352,7 +352,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     @Override
     protected void writeTo(ShardImageBuffer target) {
         long at = room.beginItem(target, OperationType.CHUNK_ITEM).position();
-        RawMemory.putLong(at, retained ? ~baseOffset : baseOffset);
+        RawMemory.putLong(at, holdsRetainedDeadLetters ? ~baseOffset : baseOffset);
         RawMemory.putLong(at + 8, baseMillis(block));
         RawMemory.putInt(at + 16, appendedBytes);
         RawMemory.putInt(at + 20, count());
@@ -386,7 +386,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         }
         check(holdsLargeEvent ? count == 1 : at == itemEnd);
         appendedBytes = RawMemory.getInt(item);
-        check(appendedBytes >= liveBytes + count * SLOT_BYTES && appendedBytes <= FILLED_BYTES_MAX);
+        check(appendedBytes >= liveBytes + count * SLOT_BYTES && appendedBytes <= APPENDED_BYTES_MAX);
     }
 
     private long restoreEvent(SlabAllocator slab, LargeValueAllocator largeValues, long from, long itemEnd) {
@@ -397,8 +397,8 @@ final class StreamEventChunk extends CopyOnWriteUnit {
                 && !holdsLargeEvent);
         long offset = baseOffset + RawMemory.getUnsignedShort(from + OFFSET_DELTA_FIELD);
         check(offset - baseOffset < EVENTS_MAX && (count() == 0 || offset > StoredStreamEvent.offset(lastEvent())));
-        long millis = baseMillis(block) + (RawMemory.getInt(from + EVENT_MILLIS_DELTA_OFFSET) & 0xffff_ffffL);
-        long event = reserve(slab, length, offset, millis);
+        long idMillis = baseMillis(block) + (RawMemory.getInt(from + EVENT_MILLIS_DELTA_OFFSET) & 0xffff_ffffL);
+        long event = reserve(slab, length, offset, idMillis);
         // The copy overwrites the block position that reserve() has set, so it is saved and put back.
         int blockOffset = RawMemory.getUnsignedShort(event);
         RawMemory.copy(from, event, length);

@@ -132,13 +132,13 @@ public final class StreamEventFieldCursor {
             return false;
         }
         if (fieldsAddress != 0) {
-            return RawMemory.same(fieldsAddress + valuePosition, address, length);
+            return RawMemory.contentEquals(fieldsAddress + valuePosition, address, length);
         }
         int comparedBytes = 0;
         while (comparedBytes < length) {
             int part = Math.min(
                     length - comparedBytes, CHUNK_BYTES - ((valuePosition + comparedBytes) & (CHUNK_BYTES - 1)));
-            if (!RawMemory.same(
+            if (!RawMemory.contentEquals(
                     LargeValueAllocator.address(largeValue, valuePosition + comparedBytes),
                     address + comparedBytes,
                     part)) {
@@ -156,7 +156,7 @@ public final class StreamEventFieldCursor {
         int comparedBytes = 0;
         while (comparedBytes < valueLength) {
             int part = Math.min(HASH_BLOCK_BYTES, valueLength - comparedBytes);
-            if (!RawMemory.same(
+            if (!RawMemory.contentEquals(
                     contiguous(valuePosition + comparedBytes, part),
                     other.contiguous(other.valuePosition + comparedBytes, part),
                     part)) {
@@ -232,7 +232,7 @@ public final class StreamEventFieldCursor {
 
     private int varint(int position) {
         if (fieldsAddress != 0) {
-            return StreamEventFieldFormat.varint(fieldsAddress + position);
+            return StreamEventFieldFormat.getVarint(fieldsAddress + position);
         }
         int number = 0;
         for (int i = 0; ; i++) {

@@ -69,7 +69,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
      */
     long epoch;
 
-    long created;
+    long createdMillis;
     long expiresAt;
     Config config = Config.UNBOUNDED;
     /** Events from this offset on are compacted, if the room is compacted. */
@@ -81,8 +81,8 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
 
     long lastIdMillis;
     long lastIdNumber;
-    long removedIdMillis;
-    long removedIdNumber;
+    long maxDeletedIdMillis;
+    long maxDeletedIdNumber;
     long entriesAdded;
     /** Events before this offset were trimmed. */
     long trimmedTo;
@@ -125,7 +125,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
         return expiresAt != 0 && expiresAt <= now;
     }
 
-    void moveTo(RoomTable table, byte[] name) {
+    void setDatabaseAndName(RoomTable table, byte[] name) {
         qualifiedName.set(new QualifiedRoomName(table, name), store.units());
     }
 
@@ -152,8 +152,8 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** When it was created, in milliseconds since 1970. */
-    public long created() {
-        return created;
+    public long createdMillis() {
+        return createdMillis;
     }
 
     public Config config() {
@@ -191,12 +191,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** The number of events from this offset on, including removed ones. */
-    public long countFrom(long offset) {
-        return countFrom(offset, firstOffset(), nextOffset, length);
+    public long countOffsetsFrom(long offset) {
+        return countOffsetsFrom(offset, firstOffset(), nextOffset, length);
     }
 
-    /** Like {@link #countFrom(long)}, for a room with these bounds and this number of events. */
-    public static long countFrom(long offset, long first, long next, long length) {
+    /** Like {@link #countOffsetsFrom(long)}, for a room with these bounds and this number of events. */
+    public static long countOffsetsFrom(long offset, long first, long next, long length) {
         if (offset >= next) {
             return 0;
         }
@@ -207,13 +207,13 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** Counts existing events from this offset on. */
-    long lengthFrom(long offset) {
+    long countLiveEventsFrom(long offset) {
         // No event was removed from the middle, so the offsets give the count.
-        if (length == countFrom(firstOffset())) {
-            return countFrom(offset);
+        if (length == countOffsetsFrom(firstOffset())) {
+            return countOffsetsFrom(offset);
         }
         int chunkIndex = chunkOf(offset);
-        int eventsBeforeInChunk = chunk(chunkIndex).ceiling(offset);
+        int eventsBeforeInChunk = chunk(chunkIndex).ceilingIndex(offset);
         // The first sealedChunks chunks belong to history files, which keep their own counts.
         if (historyFiles != null && chunkIndex < sealedChunks) {
             return length - historyFiles.lengthBefore(chunkIndex) - eventsBeforeInChunk;
@@ -295,12 +295,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** The milliseconds of the highest id of an event that was removed individually; 0-0 if there was none. */
-    public long removedIdMillis() {
-        return removedIdMillis;
+    public long maxDeletedIdMillis() {
+        return maxDeletedIdMillis;
     }
 
-    public long removedIdNumber() {
-        return removedIdNumber;
+    public long maxDeletedIdNumber() {
+        return maxDeletedIdNumber;
     }
 
     /** The number of events ever added, like entries-added in Redis. XSETID can overwrite it. */
@@ -333,10 +333,10 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** The event with this id; 0 if there is none. */
-    long eventWithId(long millis, long number) {
-        long offset = ceilingOfId(millis, number);
+    long eventWithId(long idMillis, long number) {
+        long offset = ceilingOfId(idMillis, number);
         long event = offset < 0 ? 0 : event(offset);
-        return event != 0 && StoredStreamEvent.compareId(event, millis, number) == 0 ? event : 0;
+        return event != 0 && StoredStreamEvent.compareId(event, idMillis, number) == 0 ? event : 0;
     }
 
     /** The lowest offset of an event that is not below this one; -1 if there is none. */
@@ -344,7 +344,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
         int chunkIndex = Math.max(0, chunkOf(offset));
         for (; chunkIndex < chunkCount(); chunkIndex++) {
             StreamEventChunk chunk = chunk(chunkIndex);
-            int index = chunk.ceiling(offset);
+            int index = chunk.ceilingIndex(offset);
             if (index < chunk.count()) {
                 return StoredStreamEvent.offset(chunk.event(index));
             }
@@ -359,7 +359,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
             return -1;
         }
         StreamEventChunk chunk = chunk(chunkIndex);
-        int index = chunk.ceiling(offset);
+        int index = chunk.ceilingIndex(offset);
         if (index < chunk.count() && StoredStreamEvent.offset(chunk.event(index)) == offset) {
             return offset;
         }
@@ -367,11 +367,11 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** The offset of the first event whose id is not below this one; -1 if there is none. */
-    public long ceilingOfId(long millis, long number) {
-        int chunkIndex = Math.max(0, chunkOfId(millis, number));
+    public long ceilingOfId(long idMillis, long number) {
+        int chunkIndex = Math.max(0, chunkOfId(idMillis, number));
         for (; chunkIndex < chunkCount(); chunkIndex++) {
             StreamEventChunk chunk = chunk(chunkIndex);
-            int index = chunk.ceilingOfId(millis, number);
+            int index = chunk.ceilingIndexOfId(idMillis, number);
             if (index < chunk.count()) {
                 return StoredStreamEvent.offset(chunk.event(index));
             }
@@ -380,14 +380,14 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** The offset of the last event whose id is not above this one; -1 if there is none. */
-    public long floorOfId(long millis, long number) {
-        int chunkIndex = chunkOfId(millis, number);
+    public long floorOfId(long idMillis, long number) {
+        int chunkIndex = chunkOfId(idMillis, number);
         if (chunkIndex < 0) {
             return -1;
         }
         StreamEventChunk chunk = chunk(chunkIndex);
-        int index = chunk.ceilingOfId(millis, number);
-        if (index < chunk.count() && StoredStreamEvent.compareId(chunk.event(index), millis, number) == 0) {
+        int index = chunk.ceilingIndexOfId(idMillis, number);
+        if (index < chunk.count() && StoredStreamEvent.compareId(chunk.event(index), idMillis, number) == 0) {
             return StoredStreamEvent.offset(chunk.event(index));
         }
         return index > 0 ? StoredStreamEvent.offset(chunk.event(index - 1)) : lastOffsetBefore(chunkIndex);
@@ -400,7 +400,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
             return -1;
         }
         StreamEventChunk chunk = chunk(chunkIndex);
-        return StoredStreamEvent.offset(chunk.event(chunk.ceilingOfTime(time)));
+        return StoredStreamEvent.offset(chunk.event(chunk.ceilingIndexOfTime(time)));
     }
 
     /**
@@ -426,7 +426,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /** Like {@link #read}, but backwards: from an offset down to another, both inclusive. */
-    public long readBack(long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
+    public long readBackwards(long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
         return RoomSliceReader.readBack(this, from, to, countMax, bytesMax, /* withFields= */ true, sink);
     }
 

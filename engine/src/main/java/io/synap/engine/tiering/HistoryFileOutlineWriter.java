@@ -46,7 +46,7 @@ public final class HistoryFileOutlineWriter {
      */
     public void addChunk(long baseOffset, long firstMillis, int count, long bytes) {
         chunks.add(new Chunk(baseOffset, used, count, bytes));
-        long start = buffer.ensure(used + (count + 1L) * EVENT_BYTES_MAX, used);
+        long start = buffer.ensureCapacity(used + (count + 1L) * EVENT_BYTES_MAX, used);
         offset = baseOffset - 1;
         millis = firstMillis;
         number = -1;
@@ -123,10 +123,10 @@ public final class HistoryFileOutlineWriter {
         long outline = largeValues.create(layout.eventsAt() + used);
         LargeValueAllocator.zero(outline, 0, layout.causesAt());
         LargeValueAllocator.write(outline, layout.eventsAt(), used, buffer.address());
-        buffer.shrinkTo(0);
+        buffer.releaseIfLargerThan(0);
         SealedHistoryFile file = new SealedHistoryFile(room, id, contentLength, layout, outline);
         for (Chunk chunk : chunks) {
-            file.putEntry(file.chunkCount++, chunk.baseOffset(), chunk.position(), file.count, chunk.count());
+            file.putDirectoryEntry(file.chunkCount++, chunk.baseOffset(), chunk.position(), file.count, chunk.count());
             file.count += chunk.count();
             file.bytes += chunk.bytes();
         }

@@ -39,7 +39,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     /** Selects the event index in the low 16 bits of a cause entry. */
     static final long INDEX_MASK = 0xffff;
 
-    /** The value of {@link #removedAt()} if no removed event awaits erasure. */
+    /** The value of {@link #erasurePendingSince()} if no removed event awaits erasure. */
     public static final long NEVER = Long.MAX_VALUE;
 
     /** The logical size of this object, excluding the outline. */
@@ -83,7 +83,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
      */
     boolean copied;
 
-    long removedAt = NEVER;
+    long erasurePendingSince = NEVER;
     /** The number of the first chunk, counted across the room's files. Not part of the replicated state. */
     long firstChunk;
 
@@ -121,19 +121,19 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
      * The earliest removal time among the removed events whose fields have not been erased from the file yet;
      * {@link #NEVER} if there is none.
      */
-    public long removedAt() {
-        return removedAt;
+    public long erasurePendingSince() {
+        return erasurePendingSince;
     }
 
     /** Records that the file contains the fields of an event that is no longer referenced. */
     public void recordRemoval(long now) {
-        removedAt = Math.min(removedAt, now);
+        erasurePendingSince = Math.min(erasurePendingSince, now);
     }
 
     /** Switches to the id of the resealed file, in which the removed events are erased. */
-    public void rename(HistoryFileId resealedId) {
+    public void markResealed(HistoryFileId resealedId) {
         id = resealedId;
-        removedAt = NEVER;
+        erasurePendingSince = NEVER;
     }
 
     /** Marks the file as part of a copied room, whose events have consecutive append positions from the given one. */
@@ -154,7 +154,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     }
 
     /** The offset of its last event, unless an event was removed; then -1. */
-    public long intactLastOffset() {
+    public long lastOffsetIfIntact() {
         return count == layout.events() ? layout.lastOffset() : -1;
     }
 
@@ -179,7 +179,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         return RawMemory.getUnsignedShort(directoryEntryAddress(chunk) + ENTRY_LIVE_COUNT_OFFSET);
     }
 
-    void putEntry(int chunk, long baseOffset, int position, int firstIndex, int events) {
+    void putDirectoryEntry(int chunk, long baseOffset, int position, int firstIndex, int events) {
         long entry = directoryEntryAddress(chunk);
         RawMemory.putLong(entry, baseOffset);
         RawMemory.putInt(entry + ENTRY_POSITION_OFFSET, position);
@@ -241,7 +241,9 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
 
     public long digest(long state, ShardDigestRange range) {
         long digest = state;
-        long[] head = {id.high(), id.low(), contentLength, chunkCount, count, bytes, firstAppendPosition, removedAt};
+        long[] head = {
+            id.high(), id.low(), contentLength, chunkCount, count, bytes, firstAppendPosition, erasurePendingSince
+        };
         for (long number : head) {
             digest = KeyHash.mix(digest, number);
         }
@@ -265,7 +267,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
                 .putLongs(layout.baseOffset(), layout.lastOffset())
                 .putInt(chunkCount)
                 .putInt(count)
-                .putLongs(bytes, firstAppendPosition, lastAppendPosition, removedAt)
+                .putLongs(bytes, firstAppendPosition, lastAppendPosition, erasurePendingSince)
                 .putByte(copied ? 1 : 0)
                 .position();
         int length = LargeValueAllocator.length(outline);
@@ -278,6 +280,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
             HistoryFileOwner room, LargeValueAllocator largeValues, OperationBodyReader item, long itemEnd) {
         HistoryFileId id = StreamOperationCodec.readFileId(item);
         int contentLength = item.getInt();
+        // The layout is stored as the counts of chunks, events and causes, then the base offset and the last offset.
         Layout layout = new Layout(item.getInt(), item.getInt(), item.getInt(), item.getLong(), item.getLong());
         int chunkCount = item.getInt();
         int count = item.getInt();
@@ -296,7 +299,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         file.bytes = item.getLong();
         file.firstAppendPosition = item.getLong();
         file.lastAppendPosition = item.getLong();
-        file.removedAt = item.getLong();
+        file.erasurePendingSince = item.getLong();
         file.copied = item.getByte() != 0;
         return file;
     }

@@ -61,7 +61,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
      * Whether a crash may have lost the latest generations. The next assignment then skips ahead, so that their numbers
      * are not reused.
      */
-    private boolean skipPending;
+    private boolean isGenerationSkipPending;
     /** When the generation started, in milliseconds since 1970; 0 before the first one. */
     private long assignedMillis;
     /** The logical size of the members. */
@@ -120,12 +120,12 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
      * Adds a member; the caller must assign the partitions again.
      *
      * @param timeoutMillis the session timeout; 0 for the group's default
-     * @param number the sequence number of the join, which distinguishes members that use the same id
+     * @param joinSequence the sequence number of the join, which distinguishes members that use the same id
      * @param cooperative whether the member keeps revoked partitions until it releases them
      */
-    ConsumerGroupMember add(byte[] id, long timeoutMillis, long number, long now, boolean cooperative) {
+    ConsumerGroupMember addMember(byte[] id, long timeoutMillis, long joinSequence, long now, boolean cooperative) {
         long timeout = timeoutMillis == 0 ? sessionTimeoutMillis : timeoutMillis;
-        ConsumerGroupMember member = new ConsumerGroupMember(this, id, timeout, number, now + timeout);
+        ConsumerGroupMember member = new ConsumerGroupMember(this, id, timeout, joinSequence, now + timeout);
         member.cooperative = cooperative;
         put(member);
         return member;
@@ -137,10 +137,10 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     /**
-     * Transfers the partitions of a member to its successor with the same id, which {@link #add} has already stored in
+     * Transfers the partitions of a member to its successor with the same id, which {@link #addMember} has already stored in
      * its place.
      */
-    void replace(ConsumerGroupMember previous, ConsumerGroupMember next) {
+    void transferPartitions(ConsumerGroupMember previous, ConsumerGroupMember next) {
         memberBytes -= memberBytes(previous.id.length);
         for (int partition = 0; partition < owners.length; partition++) {
             owners[partition] = previous.equals(owners[partition]) ? next : owners[partition];
@@ -152,7 +152,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
      * Releases the partitions that were revoked from a member, and returns whether there were any. They are left
      * without an owner, so the caller must assign the partitions again.
      */
-    boolean release(ConsumerGroupMember member) {
+    boolean releaseRevokedPartitions(ConsumerGroupMember member) {
         boolean released = false;
         for (int partition = 0; partition < holders.length; partition++) {
             if (member.equals(holders[partition])) {
@@ -178,17 +178,17 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
                 owners[partition] = null;
             }
         }
-        var _ = release(member);
+        var _ = releaseRevokedPartitions(member);
     }
 
-    void skipGenerations() {
-        skipPending = true;
+    void requestGenerationSkip() {
+        isGenerationSkipPending = true;
     }
 
     /** Starts a new generation with a new assignment. */
-    void assign(long now) {
-        generation += skipPending ? EpochSequenceNumbers.SKIPPED + 1 : 1;
-        skipPending = false;
+    void rebalance(long now) {
+        generation += isGenerationSkipPending ? EpochSequenceNumbers.SKIPPED + 1 : 1;
+        isGenerationSkipPending = false;
         assignedMillis = now;
         List<ConsumerGroupMember> sorted = indexMembers();
         int[] previous = memberIndexes(owners);
@@ -325,7 +325,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
                 createdMillis);
     }
 
-    boolean reads(Source kind, Set<Bytes> names) {
+    boolean consumesAnyOf(Source kind, Set<Bytes> names) {
         return source == kind && names.contains(sourceName);
     }
 
@@ -345,7 +345,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         digest = KeyHash.mix(digest, sessionTimeoutMillis);
         digest = KeyHash.mix(digest, createdMillis);
         digest = KeyHash.mix(digest, generation);
-        digest = KeyHash.mix(digest, skipPending ? 1 : 0);
+        digest = KeyHash.mix(digest, isGenerationSkipPending ? 1 : 0);
         digest = KeyHash.mix(digest, assignedMillis);
         for (ConsumerGroupMember member : members.values()) {
             digest = KeyHash.mix(digest, member.id);
@@ -401,7 +401,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         for (int partition = 0; partition < indexes.length; partition++) {
             body.putInt(indexes[partition]).putLong(committedOffsets[partition]);
         }
-        body.putByte(skipPending ? 1 : 0);
+        body.putByte(isGenerationSkipPending ? 1 : 0);
         if (hasCooperativeMember()) {
             members.values().forEach(member -> body.putByte(member.cooperative ? 1 : 0));
             for (int holder : memberIndexes(holders)) {
@@ -418,17 +418,20 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     /** Reads a group from an item of an image. */
     static ExclusiveConsumerGroup read(byte[] name, OperationBodyReader body) {
         Source source = Source.of(body.getByte());
-        Bytes sourceName = Bytes.of(body.array());
+        Bytes sourceName = Bytes.of(body.getByteArray());
         int partitions = body.getInt();
-        check(partitions > 0 && partitions <= TopicPartitioner.COUNT_MAX, "it has " + partitions + " partitions");
+        check(partitions > 0 && partitions <= TopicPartitioner.PARTITIONS_MAX, "it has " + partitions + " partitions");
         Strategy strategy = Strategy.of(body.getByte());
+        // The next two values are the session timeout and the creation time.
         ExclusiveConsumerGroup group = new ExclusiveConsumerGroup(
                 name, source, sourceName, partitions, strategy, body.getLong(), body.getLong());
         group.generation = body.getLong();
         group.assignedMillis = body.getLong();
         int count = body.getInt();
         for (int i = 0; i < count; i++) {
-            group.put(new ConsumerGroupMember(group, body.array(), body.getLong(), body.getLong(), body.getLong()));
+            // A member is stored as its id, session timeout, join sequence and session deadline.
+            group.put(new ConsumerGroupMember(
+                    group, body.getByteArray(), body.getLong(), body.getLong(), body.getLong()));
         }
         check(group.members.size() == count, "a member occurs twice");
         List<ConsumerGroupMember> sorted = group.indexMembers();
@@ -439,7 +442,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
             group.committedOffsets[partition] = body.getLong();
         }
         // Images of earlier versions end here.
-        group.skipPending = body.hasMore() && body.getByte() != 0;
+        group.isGenerationSkipPending = body.hasMore() && body.getByte() != 0;
         if (body.hasMore()) {
             group.readCooperativeState(sorted, body);
         }

@@ -17,7 +17,7 @@ final class ExclusiveGroupCounts {
         return total.get();
     }
 
-    /** See {@link ShardTopicStore#roomShards}. */
+    /** See {@link ShardTopicStore#consumedRoomShardMask}. */
     long roomShards() {
         return roomShards;
     }

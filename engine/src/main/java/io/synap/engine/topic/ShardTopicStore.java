@@ -49,7 +49,7 @@ public final class ShardTopicStore implements DataTypeStore {
     private final NameTable<TopicMetadata> topics;
     private final NameTable<ExclusiveConsumerGroup> groups;
     /** All members of all groups, ordered by the end of their sessions. */
-    private final TreeSet<ConsumerGroupMember> sessions = new TreeSet<>(ConsumerGroupMember.BY_DEADLINE);
+    private final TreeSet<ConsumerGroupMember> membersByDeadline = new TreeSet<>(ConsumerGroupMember.BY_DEADLINE);
 
     private final Map<Bytes, Integer> partitionCounts = new ConcurrentHashMap<>();
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
@@ -78,7 +78,7 @@ public final class ShardTopicStore implements DataTypeStore {
     }
 
     /** The shards of the rooms that groups read; bit i is shard i. From any thread. */
-    public long roomShards() {
+    public long consumedRoomShardMask() {
         return groupCounts.roomShards();
     }
 
@@ -126,10 +126,10 @@ public final class ShardTopicStore implements DataTypeStore {
     }
 
     /** The names of groups that read one of these topics or rooms, in the unsigned order of names. */
-    public List<Bytes> groupsOf(Source source, Set<Bytes> names) {
+    public List<Bytes> groupsConsuming(Source source, Set<Bytes> names) {
         List<Bytes> readers = new ArrayList<>();
         for (ExclusiveConsumerGroup group : groups.all()) {
-            if (group.reads(source, names)) {
+            if (group.consumesAnyOf(source, names)) {
                 readers.add(Bytes.of(group.name()));
             }
         }
@@ -137,7 +137,7 @@ public final class ShardTopicStore implements DataTypeStore {
     }
 
     /** The names of the rooms that groups read. */
-    public List<Bytes> roomsOfGroups() {
+    public List<Bytes> consumedRoomNames() {
         return StreamSupport.stream(groups.all().spliterator(), false)
                 .filter(ExclusiveConsumerGroup::readsRoom)
                 .map(ExclusiveConsumerGroup::sourceName)
@@ -164,10 +164,10 @@ public final class ShardTopicStore implements DataTypeStore {
      */
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
-        long name = EncodedOperation.key(operation);
+        long name = EncodedOperation.keyAddress(operation);
         int length = EncodedOperation.keyLength(operation);
         TopicOperation decoded = TopicOperationCodec.decode(operation);
-        if (decoded instanceof TopicOperation.ResumeSessions && sessions.isEmpty()) {
+        if (decoded instanceof TopicOperation.ResumeSessions && membersByDeadline.isEmpty()) {
             return;
         }
         ErrorCode error = switch (decoded) {
@@ -193,7 +193,7 @@ public final class ShardTopicStore implements DataTypeStore {
 
     @Override
     public long growth(long operation, long now) {
-        long name = EncodedOperation.key(operation);
+        long name = EncodedOperation.keyAddress(operation);
         int length = EncodedOperation.keyLength(operation);
         return switch (TopicOperationCodec.decode(operation)) {
             case CreateTopic create ->
@@ -281,7 +281,7 @@ public final class ShardTopicStore implements DataTypeStore {
     private void addGroup(ExclusiveConsumerGroup group) {
         groups.add(group);
         units.add(group);
-        sessions.addAll(group.members());
+        membersByDeadline.addAll(group.members());
         groupCounts.add(group, 1);
         usedBytes.add(group.usedBytes());
     }
@@ -293,7 +293,7 @@ public final class ShardTopicStore implements DataTypeStore {
         }
         units.beforeChange(group);
         units.remove(group);
-        group.members().forEach(sessions::remove);
+        group.members().forEach(membersByDeadline::remove);
         groups.remove(group);
         groupCounts.add(group, -1);
         usedBytes.add(-group.usedBytes());
@@ -305,20 +305,21 @@ public final class ShardTopicStore implements DataTypeStore {
      *
      * <p>Generation 0 joins as a cooperative member, and replaces any member with the same id. A positive generation
      * renews an existing member and, if it is the current one, releases the partitions revoked from it. A negative
-     * generation renews the member, or adds it as a non-cooperative one; {@link Join#NO_RELEASE} also makes an existing
+     * generation renews the member, or adds it as a non-cooperative one; {@link Join#NON_COOPERATIVE} also makes an existing
      * member non-cooperative.
      */
     private @Nullable ErrorCode join(ExclusiveConsumerGroup group, Join join, long sequence, long now) {
         units.beforeChange(group);
         ConsumerGroupMember existing = group.member(join.member());
         if (existing != null && join.generation() != 0) {
-            renew(existing, now);
-            boolean stopsCooperating = join.generation() == Join.NO_RELEASE && existing.cooperative;
+            renewSession(existing, now);
+            boolean stopsCooperating = join.generation() == Join.NON_COOPERATIVE && existing.cooperative;
             if (stopsCooperating) {
                 existing.cooperative = false;
             }
-            if ((stopsCooperating || join.generation() == group.generation()) && group.release(existing)) {
-                group.assign(now);
+            if ((stopsCooperating || join.generation() == group.generation())
+                    && group.releaseRevokedPartitions(existing)) {
+                group.rebalance(now);
             }
             return null;
         }
@@ -328,13 +329,13 @@ public final class ShardTopicStore implements DataTypeStore {
         // A cooperative member keeps a revoked partition until it releases it, as in Kafka's incremental rebalancing.
         boolean cooperative = join.generation() >= 0;
         ConsumerGroupMember added =
-                group.add(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, cooperative);
+                group.addMember(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, cooperative);
         if (existing != null) {
-            sessions.remove(existing);
-            group.replace(existing, added);
+            membersByDeadline.remove(existing);
+            group.transferPartitions(existing, added);
         }
-        sessions.add(added);
-        group.assign(now);
+        membersByDeadline.add(added);
+        group.rebalance(now);
         return null;
     }
 
@@ -344,9 +345,9 @@ public final class ShardTopicStore implements DataTypeStore {
             return ErrorCode.MEMBER_NOT_FOUND;
         }
         units.beforeChange(group);
-        sessions.remove(member);
+        membersByDeadline.remove(member);
         group.remove(member);
-        group.assign(now);
+        group.rebalance(now);
         return null;
     }
 
@@ -356,14 +357,14 @@ public final class ShardTopicStore implements DataTypeStore {
             return ErrorCode.MEMBER_NOT_FOUND;
         }
         units.beforeChange(group);
-        renew(member, now);
+        renewSession(member, now);
         return null;
     }
 
-    private void renew(ConsumerGroupMember member, long now) {
-        sessions.remove(member);
+    private void renewSession(ConsumerGroupMember member, long now) {
+        membersByDeadline.remove(member);
         member.deadline = Math.max(member.deadline, now + member.sessionTimeoutMillis);
-        sessions.add(member);
+        membersByDeadline.add(member);
     }
 
     private @Nullable ErrorCode commit(ExclusiveConsumerGroup group, Commit commit, long now) {
@@ -381,7 +382,7 @@ public final class ShardTopicStore implements DataTypeStore {
         units.beforeChange(group);
         group.commit(commit.offsets());
         if (member != null) {
-            renew(member, now);
+            renewSession(member, now);
         }
         return null;
     }
@@ -395,40 +396,40 @@ public final class ShardTopicStore implements DataTypeStore {
         group.commit(reset.offsets());
         // Starting another generation fences commits that are based on the old offsets.
         if (!group.members().isEmpty()) {
-            group.assign(now);
+            group.rebalance(now);
         }
         return null;
     }
 
     private @Nullable ErrorCode renewAllSessions(long now) {
-        for (ConsumerGroupMember member : List.copyOf(sessions)) {
+        for (ConsumerGroupMember member : List.copyOf(membersByDeadline)) {
             units.beforeChange(member.group);
-            renew(member, now);
+            renewSession(member, now);
         }
         return null;
     }
 
     /** Makes all groups skip the generation numbers that assignments lost in a crash may have used. */
     @Override
-    public void skip() {
+    public void skipPossiblyLostIds() {
         for (ExclusiveConsumerGroup group : groups.all()) {
             units.beforeChange(group);
-            group.skipGenerations();
+            group.requestGenerationSkip();
         }
     }
 
     @Override
     public long nextDeadline() {
-        return sessions.isEmpty() ? Long.MAX_VALUE : sessions.getFirst().deadline;
+        return membersByDeadline.isEmpty() ? Long.MAX_VALUE : membersByDeadline.getFirst().deadline;
     }
 
     /** Ends expired sessions. If several members of a group expire together, the group gets only one new generation. */
     @Override
-    public long advance(long limit, long sequence, long now) {
+    public long fireDueTimers(long limit, long sequence, long now) {
         Set<ExclusiveConsumerGroup> changed = new LinkedHashSet<>();
         long expired = 0;
         while (expired < limit && nextDeadline() <= now) {
-            ConsumerGroupMember member = sessions.removeFirst();
+            ConsumerGroupMember member = membersByDeadline.removeFirst();
             ExclusiveConsumerGroup group = member.group;
             if (changed.add(group)) {
                 units.beforeChange(group);
@@ -438,7 +439,7 @@ public final class ShardTopicStore implements DataTypeStore {
             expired++;
         }
         for (ExclusiveConsumerGroup group : changed) {
-            group.assign(now);
+            group.rebalance(now);
             usedBytes.add(group.usedBytes());
         }
         return expired;
@@ -446,15 +447,15 @@ public final class ShardTopicStore implements DataTypeStore {
 
     @Override
     public void restore(long item, int length) {
-        byte[] name = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
-        OperationBodyReader body = new OperationBodyReader().of(item);
+        byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item));
+        OperationBodyReader body = new OperationBodyReader().wrap(item);
         switch (EncodedOperation.type(item)) {
             case OperationType.TOPIC_ITEM -> {
-                check(topics.find(EncodedOperation.key(item), name.length) == null, "a topic occurs twice");
+                check(topics.find(EncodedOperation.keyAddress(item), name.length) == null, "a topic occurs twice");
                 addTopic(TopicMetadata.read(name, body));
             }
             case OperationType.TOPIC_GROUP_ITEM -> {
-                check(groups.find(EncodedOperation.key(item), name.length) == null, "a group occurs twice");
+                check(groups.find(EncodedOperation.keyAddress(item), name.length) == null, "a group occurs twice");
                 addGroup(ExclusiveConsumerGroup.read(name, body));
             }
             default -> check(/* condition= */ false, "it has the unknown type " + EncodedOperation.type(item));
@@ -500,7 +501,7 @@ public final class ShardTopicStore implements DataTypeStore {
         topics.clear();
         partitionCounts.clear();
         groups.clear();
-        sessions.clear();
+        membersByDeadline.clear();
         usedBytes.reset();
         topicCount.reset();
         groupCounts.reset();

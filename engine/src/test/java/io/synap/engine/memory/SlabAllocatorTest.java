@@ -70,7 +70,7 @@ final class SlabAllocatorTest {
         }
         long full = pool.reservedBytes();
         assertThat(full).isGreaterThan(100_000 * 1024L);
-        SlabAllocator taken = slab.takeAll();
+        SlabAllocator taken = slab.detachAll();
         assertThat(slab.pageBytes()).isZero();
         assertThat(taken.freePages(10)).isEqualTo(10);
         assertThat(taken.freePages(Integer.MAX_VALUE)).isGreaterThan(100_000 / 64);

@@ -10,7 +10,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.state.ShardImage;
 import io.synap.testoutput.TestEffort;
 import java.io.IOException;
@@ -80,7 +80,7 @@ final class QueueDeterminismTest {
     @Test
     void snapshotStillContainsAQueueThatWasPurgedOrDeletedAfterTheSnapshotBegan() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
-        for (Scope scope : Scope.values()) {
+        for (PurgeScope scope : PurgeScope.values()) {
             try (QueueEngineFixture store = new QueueEngineFixture();
                     QueueEngineFixture copy = new QueueEngineFixture();
                     QueueEngineFixture late = new QueueEngineFixture()) {
@@ -127,7 +127,7 @@ final class QueueDeterminismTest {
             int logged = store.log.size();
             List<byte[]> items = new ArrayList<>();
             try (ShardImage image = store.engine.openImage(store.shard.index())) {
-                assertThat(store.purge(Scope.READY)).isEqualTo(17_000);
+                assertThat(store.purge(PurgeScope.READY)).isEqualTo(17_000);
                 after.restore(store.image(), random, store.shard.sequence(), store.shard.time());
                 assertSame(store, after);
                 store.publish(new MessageBuilder("waits").key("k0").build());

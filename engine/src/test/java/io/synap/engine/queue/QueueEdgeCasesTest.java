@@ -24,7 +24,7 @@ final class QueueEdgeCasesTest {
         store.publish(new MessageBuilder("held").key("k").build());
         store.publish("ready");
         store.now += 1_000;
-        store.apply(new ShardControlOperation.Advance(10));
+        store.apply(new ShardControlOperation.ExpireDueItems(10));
         assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactlyInAnyOrder(2L, 3L);
     }
 

@@ -15,9 +15,9 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
@@ -65,8 +65,9 @@ final class QueueEngineFixture implements AutoCloseable {
         engine = new StorageEngine(new EngineOptions(hashSeed, LruLfuMode.NONE, 1 << 20));
         shard = engine.shard(withEncoded(
                 new QueueOperation.Delete(name()),
-                address -> HashSlots.shardOf(EncodedOperation.key(address), EncodedOperation.keyLength(address))));
-        engine.onReady((_, _, name) -> ready.add(new String(name, StandardCharsets.UTF_8)));
+                address ->
+                        HashSlots.shardOf(EncodedOperation.keyAddress(address), EncodedOperation.keyLength(address))));
+        engine.setReadinessListener((_, _, name) -> ready.add(new String(name, StandardCharsets.UTF_8)));
     }
 
     static Bytes name() {
@@ -102,7 +103,7 @@ final class QueueEngineFixture implements AutoCloseable {
     /** Applies an operation in the format of earlier versions: with some bits in the first byte of its body cleared. */
     OperationOutcome applyWithout(long bits, Operation operation) {
         return withEncoded(operation, address -> {
-            long body = EncodedOperation.value(address);
+            long body = EncodedOperation.valueAddress(address);
             RawMemory.putLong(body, RawMemory.getLong(body) & ~bits);
             apply(address, _ -> {});
             return outcome;
@@ -141,7 +142,7 @@ final class QueueEngineFixture implements AutoCloseable {
     }
 
     OperationOutcome configure(Map<QueueSetting, Long> settings) {
-        return apply(new QueueOperation.Configure(name(), Mode.EITHER, settings));
+        return apply(new QueueOperation.Configure(name(), ConfigureMode.EITHER, settings));
     }
 
     /** Publishes one message and returns its id; negative for a duplicate. */
@@ -218,14 +219,14 @@ final class QueueEngineFixture implements AutoCloseable {
                 .itemError(0);
     }
 
-    long purge(Scope scope) {
+    long purge(PurgeScope scope) {
         return apply(new QueueOperation.Purge(name(), scope)).number();
     }
 
     /** Processes everything that is due. */
     long advance() {
         long done = 0;
-        while (apply(new ShardControlOperation.Advance(7)).applied()) {
+        while (apply(new ShardControlOperation.ExpireDueItems(7)).applied()) {
             done += outcome.number();
         }
         return done;
@@ -233,7 +234,8 @@ final class QueueEngineFixture implements AutoCloseable {
 
     Queue queue() {
         return withEncoded(new QueueOperation.Delete(name()), address -> {
-            Queue queue = shard.queues().find(EncodedOperation.key(address), EncodedOperation.keyLength(address));
+            Queue queue =
+                    shard.queues().find(EncodedOperation.keyAddress(address), EncodedOperation.keyLength(address));
             if (queue == null) {
                 throw new AssertionError("there is no queue");
             }
@@ -249,14 +251,14 @@ final class QueueEngineFixture implements AutoCloseable {
         List<Letter> letters = new ArrayList<>();
         long cursor = 0;
         do {
-            cursor = queue().deadLetters(cursor, 3, message -> letters.add(letter(message)));
+            cursor = queue().scanDeadLetters(cursor, 3, message -> letters.add(letter(message)));
         } while (cursor != 0);
         return letters;
     }
 
     static Letter letter(long message) {
         List<String> history = new ArrayList<>();
-        QueueMessageBlock.history(message, (event, _, delivery) -> history.add(event.text() + "@" + delivery));
+        QueueMessageBlock.visitHistory(message, (event, _, delivery) -> history.add(event.text() + "@" + delivery));
         String error = new String(
                 RawMemory.toArray(QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message)),
                 StandardCharsets.UTF_8);
@@ -305,7 +307,7 @@ final class QueueEngineFixture implements AutoCloseable {
                 engine.restoreItems(shard.index(), address, item.length);
             }
         }
-        engine.restoreEnd(shard.index(), sequence, time);
+        engine.completeRestore(shard.index(), sequence, time);
     }
 
     /** Replays the log of another store, from one entry on. */

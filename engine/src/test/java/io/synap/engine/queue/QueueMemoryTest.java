@@ -7,8 +7,8 @@ import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
@@ -46,7 +46,7 @@ final class QueueMemoryTest {
     void publishAfterPurgeReusesFreedMemory() {
         publish(20_000, PAYLOAD);
         long full = store.shard.queues().slabBytes();
-        store.purge(Scope.ALL);
+        store.purge(PurgeScope.ALL);
         publish(20_000, PAYLOAD);
         assertThat(store.shard.queues().slabBytes()).isLessThan(full * 5 / 4);
     }
@@ -114,7 +114,7 @@ final class QueueMemoryTest {
         publish(50_000, PAYLOAD);
         publish(10, "x".repeat(100_000));
         long full = store.shard.queues().slabBytes();
-        assertThat(store.purge(Scope.READY)).isEqualTo(50_010);
+        assertThat(store.purge(PurgeScope.READY)).isEqualTo(50_010);
         assertThat(store.shard.usedBytes()).isEqualTo(usedByEmptyQueue);
         assertThat(store.shard.queues().slabBytes()).isEqualTo(full);
         int slices = 1;
@@ -131,7 +131,7 @@ final class QueueMemoryTest {
         long full = store.shard.queues().slabBytes();
         try (ShardImage image = store.engine.openImage(store.shard.index())) {
             assertThat(image.next((_, _) -> {})).isTrue();
-            store.purge(Scope.ALL);
+            store.purge(PurgeScope.ALL);
             store.tidy();
             assertThat(store.shard.queues().slabBytes()).isEqualTo(full);
         }

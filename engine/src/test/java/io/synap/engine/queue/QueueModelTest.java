@@ -103,7 +103,7 @@ final class QueueModelTest {
         List<String> letters = new ArrayList<>();
         long cursor = 0;
         do {
-            cursor = queue.deadLetters(
+            cursor = queue.scanDeadLetters(
                     cursor,
                     4,
                     letter -> letters.add(

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.operation.ShardControlOperation;
 import java.nio.charset.StandardCharsets;
@@ -80,7 +80,7 @@ final class QueuePrefetchAndAdminTest {
         assertThat(store.ready).hasSize(2);
         store.receiveOne("c");
         store.now += 100;
-        store.apply(new ShardControlOperation.Advance(10));
+        store.apply(new ShardControlOperation.ExpireDueItems(10));
         assertThat(store.ready).hasSize(3);
     }
 
@@ -100,16 +100,16 @@ final class QueuePrefetchAndAdminTest {
         store.reject(store.receiveOne("c").receipt(), "");
         store.receiveOne("c");
         store.receiveOne("c");
-        assertThat(store.purge(Scope.READY)).isEqualTo(4);
+        assertThat(store.purge(PurgeScope.READY)).isEqualTo(4);
         assertThat(store.count(QueueMessageState.LEASED)).isEqualTo(2);
         assertThat(store.queue().depth()).isEqualTo(2);
         store.publish(new MessageBuilder("m").key("k").build());
         assertThat(store.receive("c", 5)).as("2 is active for this key").isEmpty();
         assertThat(store.ack(new Receipt(2, 1))).isNull();
         assertThat(store.receiveIds("c", 5)).containsExactly(8L);
-        assertThat(store.purge(Scope.DEAD)).isEqualTo(1);
+        assertThat(store.purge(PurgeScope.DEAD)).isEqualTo(1);
         assertThat(store.letters()).isEmpty();
-        assertThat(store.purge(Scope.ALL)).isEqualTo(2);
+        assertThat(store.purge(PurgeScope.ALL)).isEqualTo(2);
         assertThat(store.ack(new Receipt(3, 1))).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
         assertThat(store.queue().consumersInFlight()).isZero();
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
@@ -123,9 +123,10 @@ final class QueuePrefetchAndAdminTest {
         store.holdMany(held);
         for (int i = 0; i < 5_000; i++) {
             store.publish("m");
-            assertThat(store.purge(Scope.READY)).isEqualTo(1);
+            assertThat(store.purge(PurgeScope.READY)).isEqualTo(1);
         }
         assertThat(store.queue().depth()).isEqualTo(held);
+        assertThat(store.queue().largestPayloadBytes()).isPositive();
     }
 
     @Test
@@ -137,7 +138,7 @@ final class QueuePrefetchAndAdminTest {
             assertThat(store.publish(message)).isEqualTo(id);
             store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, List.of(id)));
             assertThat(store.publish(message)).isEqualTo(id + 1);
-            assertThat(store.purge(Scope.READY)).isEqualTo(1);
+            assertThat(store.purge(PurgeScope.READY)).isEqualTo(1);
         }
     }
 

@@ -7,9 +7,9 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.operation.ShardControlOperation;
@@ -63,7 +63,7 @@ final class QueueReferenceModel {
         received.clear();
         if (operation instanceof QueueOperation.Configure configure) {
             configure(configure);
-        } else if (operation instanceof ShardControlOperation.Advance advance) {
+        } else if (operation instanceof ShardControlOperation.ExpireDueItems advance) {
             number = exists ? advance(advance.itemsMax(), now) : 0;
             applied = number > 0;
         } else if (!exists) {
@@ -106,7 +106,7 @@ final class QueueReferenceModel {
     }
 
     private void configure(QueueOperation.Configure configure) {
-        if (exists ? configure.mode() == Mode.CREATE : configure.mode() == Mode.UPDATE) {
+        if (exists ? configure.mode() == ConfigureMode.CREATE : configure.mode() == ConfigureMode.UPDATE) {
             rejection = exists ? ErrorCode.QUEUE_EXISTS : ErrorCode.QUEUE_NOT_FOUND;
             return;
         }
@@ -299,8 +299,8 @@ final class QueueReferenceModel {
             return;
         }
         told(item, error);
-        item.lost = delay == QueueOperationCodec.LOST ? Math.min(8, item.lost + 1) : 0;
-        item.count -= delay == QueueOperationCodec.RELEASE || delay == QueueOperationCodec.LOST ? 1 : 0;
+        item.lost = delay == QueueOperationCodec.SUBSCRIPTION_LOST ? Math.min(8, item.lost + 1) : 0;
+        item.count -= delay == QueueOperationCodec.RELEASE || delay == QueueOperationCodec.SUBSCRIPTION_LOST ? 1 : 0;
         long wait = Math.max(0, delay);
         if (delay == QueueOperationCodec.BACKOFF) {
             wait = backoff(item, item.count);
@@ -379,13 +379,13 @@ final class QueueReferenceModel {
         report(there ? null : ErrorCode.MESSAGE_NOT_FOUND, id);
     }
 
-    private void purge(Scope scope, long now) {
+    private void purge(PurgeScope scope, long now) {
         Set<Long> there = ids();
-        if (scope != Scope.READY) {
+        if (scope != PurgeScope.READY) {
             letters.clear();
         }
-        if (scope != Scope.DEAD) {
-            live.values().removeIf(item -> scope == Scope.ALL || !item.leased());
+        if (scope != PurgeScope.DEAD) {
+            live.values().removeIf(item -> scope == PurgeScope.ALL || !item.leased());
         }
         settleKeys(now);
         there.removeAll(ids());

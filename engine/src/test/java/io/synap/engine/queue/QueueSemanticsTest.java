@@ -7,9 +7,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.ArrayList;
@@ -56,16 +56,16 @@ final class QueueSemanticsTest {
         assertThat(store.apply(new QueueOperation.Publish(other, List.of(QueueEngineFixture.message("x"))))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
-        assertThat(store.apply(new QueueOperation.Configure(other, Mode.UPDATE, Map.of()))
+        assertThat(store.apply(new QueueOperation.Configure(other, ConfigureMode.UPDATE, Map.of()))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
-        assertThat(store.apply(new QueueOperation.Configure(QueueEngineFixture.name(), Mode.CREATE, Map.of()))
+        assertThat(store.apply(new QueueOperation.Configure(QueueEngineFixture.name(), ConfigureMode.CREATE, Map.of()))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_EXISTS);
         assertThat(store.configure(Map.of()).applied()).isFalse();
         assertThat(store.receive("c", 5)).isEmpty();
         assertThat(store.ack(new Receipt(7, 1))).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
-        assertThat(store.purge(Scope.ALL)).isZero();
+        assertThat(store.purge(PurgeScope.ALL)).isZero();
         assertThat(store.shard.sequence()).isEqualTo(sequence);
     }
 
@@ -148,7 +148,7 @@ final class QueueSemanticsTest {
         store.publish("m");
         long[] waits = new long[12];
         for (int i = 0; i < waits.length; i++) {
-            assertThat(store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.LOST, ""))
+            assertThat(store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.SUBSCRIPTION_LOST, ""))
                     .isNull();
             long deadline = store.queue().nextDeadline();
             waits[i] = deadline == Long.MAX_VALUE ? 0 : deadline - store.now;
@@ -160,7 +160,7 @@ final class QueueSemanticsTest {
             assertThat(waits[i]).isBetween(whole / 2, whole);
         }
         store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.RELEASE, "");
-        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.LOST, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.SUBSCRIPTION_LOST, "");
         assertThat(store.receiveOne("c").count()).isEqualTo(1);
     }
 
@@ -174,13 +174,13 @@ final class QueueSemanticsTest {
         store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, List.of(4L)));
         assertThat(store.publish(new MessageBuilder("m").dedup("removed").build()))
                 .isEqualTo(5);
-        assertThat(store.purge(Scope.READY)).isEqualTo(2);
+        assertThat(store.purge(PurgeScope.READY)).isEqualTo(2);
         assertThat(store.publish(new MessageBuilder("m").dedup("waiting").build()))
                 .isEqualTo(6);
         assertThat(store.publish(new MessageBuilder("m").dedup("leased").build()))
                 .isEqualTo(-2);
         store.ack(leased.receipt());
-        assertThat(store.purge(Scope.ALL)).isEqualTo(1);
+        assertThat(store.purge(PurgeScope.ALL)).isEqualTo(1);
         assertThat(store.publish(new MessageBuilder("m").dedup("leased").build()))
                 .isEqualTo(-2);
         assertThat(store.publish(new MessageBuilder("m").dedup("done").build())).isEqualTo(-1);
@@ -291,7 +291,7 @@ final class QueueSemanticsTest {
         assertThat(letter.history()).hasSize(8).startsWith("nacked@4").endsWith("nacked@11");
         assertThat(store.receiveOne("c").payload()).isEqualTo("m");
         List<String> headers = new ArrayList<>();
-        QueueMessageBlock.headers(
+        QueueMessageBlock.visitHeaders(
                 store.queue().find(1), (_, nameLength, _, valueLength) -> headers.add(nameLength + ":" + valueLength));
         assertThat(headers).containsExactly("1:1");
     }

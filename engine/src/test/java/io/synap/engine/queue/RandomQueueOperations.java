@@ -3,10 +3,10 @@ package io.synap.engine.queue;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
 import io.synap.protocol.operation.QueueOperation.Message;
-import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.operation.ShardControlOperation;
@@ -68,7 +68,7 @@ final class RandomQueueOperations {
             long delay = switch (random.nextInt(7)) {
                 case 0 -> QueueOperationCodec.BACKOFF;
                 case 1 -> QueueOperationCodec.RELEASE;
-                case 2 -> QueueOperationCodec.LOST;
+                case 2 -> QueueOperationCodec.SUBSCRIPTION_LOST;
                 case 3 -> QueueOperationCodec.RELEASE_COUNTED;
                 case 4 -> QueueOperationCodec.REQUEUE_AT_TAIL;
                 default -> upTo(2, 200);
@@ -88,7 +88,7 @@ final class RandomQueueOperations {
             return new QueueOperation.Remove(queue, random.nextBoolean(), ids());
         }
         if (kind < 960) {
-            return new ShardControlOperation.Advance(random.nextInt(20));
+            return new ShardControlOperation.ExpireDueItems(random.nextInt(20));
         }
         return kind < 970 && withRedrives ? redrive() : rare(kind);
     }
@@ -115,12 +115,12 @@ final class RandomQueueOperations {
                 QueueSetting setting = all[random.nextInt(all.length)];
                 changes.put(setting, value(setting));
             }
-            Mode[] modes = Mode.values();
+            ConfigureMode[] modes = ConfigureMode.values();
             return new QueueOperation.Configure(
                     QueueEngineFixture.name(), modes[random.nextInt(modes.length)], changes);
         }
         if (kind < 999) {
-            Scope[] scopes = Scope.values();
+            PurgeScope[] scopes = PurgeScope.values();
             return new QueueOperation.Purge(QueueEngineFixture.name(), scopes[random.nextInt(scopes.length)]);
         }
         return new QueueOperation.Delete(QueueEngineFixture.name());

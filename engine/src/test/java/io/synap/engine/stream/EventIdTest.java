@@ -54,7 +54,8 @@ final class EventIdTest {
         assertThat(addByClock(7_000)).isEqualTo("7000-0");
         assertThat(addByClock(6_000)).isEqualTo("7000-1");
         assertThat(add("*")).isEqualTo("7000-2");
-        assertThat(StoredStreamEvent.time(store.room("r").lastEvent())).isEqualTo(5_000);
+        assertThat(StoredStreamEvent.appendTimeMillis(store.room("r").lastEvent()))
+                .isEqualTo(5_000);
     }
 
     private String addByClock(long millis) {
@@ -151,7 +152,7 @@ final class EventIdTest {
         StreamRoom room = store.room("r");
         assertThat(room.lastIdMillis()).isEqualTo(9);
         assertThat(room.entriesAdded()).isEqualTo(100);
-        assertThat(room.removedIdMillis()).isEqualTo(8);
+        assertThat(room.maxDeletedIdMillis()).isEqualTo(8);
         assertThat(room.nextOffset()).isEqualTo(1);
         assertThat(setId("7-0", -1, "0-0")).isEqualTo("LAST_ID_BELOW_DELETED");
         assertThat(add("9-0")).isEqualTo("EVENT_ID_TOO_SMALL");

@@ -218,7 +218,7 @@ final class GroupClaimTest {
     @Test
     void autoClaimScanIsCappedAt10000Entries() {
         store.appendMany(10_100);
-        store.create(Config.plain(20_000));
+        store.create(Config.withoutLeases(20_000));
         store.read("a", 10_100);
         assertThat(autoClaim("b", 1_000, 0, 5_000, false)).isEqualTo("next 10000");
     }

@@ -52,7 +52,7 @@ final class GroupDeadLetterTest {
     }
 
     private RedriveJob job() {
-        return Objects.requireNonNull(store.group().redrive());
+        return Objects.requireNonNull(store.group().lastRedriveJob());
     }
 
     @Test
@@ -83,7 +83,7 @@ final class GroupDeadLetterTest {
         store.nack(redriven.getFirst(), NEVER, "again");
         store.ack(redriven.getLast());
         assertThat(store.shard.usedBytes()).isLessThan(used);
-        assertThat(store.group().event(store.group().deadLetter(3))).isNotZero();
+        assertThat(store.group().event(store.group().deadLetterAt(3))).isNotZero();
     }
 
     /**
@@ -123,12 +123,12 @@ final class GroupDeadLetterTest {
         store.nack(store.out.getFirst(), AT_ONCE, "still none");
         assertThat(store.pending()).isEmpty();
         assertThat(store.dead()).isEqualTo("0 max_deliveries");
-        long dead = store.group().deadLetter(0);
+        long dead = store.group().deadLetterAt(0);
         assertThat(PendingStreamEntry.deliveries(dead)).isEqualTo(3);
         assertThat(PendingStreamEntry.firstDeliveredAt(dead)).isEqualTo(first);
         assertThat(PendingStreamEntry.deadLetteredAt(dead)).isEqualTo(store.now);
         assertThat(store.group().event(dead)).isNotZero();
-        long failures = SharedConsumerGroup.failures(dead);
+        long failures = SharedConsumerGroup.failureHistory(dead);
         assertThat(errorOf(failures)).isEqualTo("still none");
         assertThat(DeliveryFailureHistory.attempts(failures)).isEqualTo(3);
         assertThat(DeliveryFailureHistory.cause(failures, 0)).isEqualTo(DeliveryFailureHistory.NACKED);
@@ -166,7 +166,7 @@ final class GroupDeadLetterTest {
             store.now += 10;
             store.nack(store.out.getFirst(), AT_ONCE, "x".repeat(i == 12 ? 3_000 : i));
         }
-        long failures = SharedConsumerGroup.failures(store.group().deadLetter(0));
+        long failures = SharedConsumerGroup.failureHistory(store.group().deadLetterAt(0));
         assertThat(DeliveryFailureHistory.attempts(failures)).isEqualTo(8);
         assertThat(DeliveryFailureHistory.endedAt(failures, 7)).isEqualTo(store.now);
         assertThat(DeliveryFailureHistory.endedAt(failures, 0)).isEqualTo(store.now - 70);
@@ -201,7 +201,7 @@ final class GroupDeadLetterTest {
         store.trimTo(1);
         store.pass(1_000);
         assertThat(store.dead()).isEqualTo("0 expired, 1 expired");
-        assertThat(store.group().event(store.group().deadLetter(0))).isZero();
+        assertThat(store.group().event(store.group().deadLetterAt(0))).isZero();
         assertThat(store.read("b", 9)).isEqualTo("2");
         redrive(new Selection.Offsets(List.of(0L)), 0, 0);
         assertThat(store.outcome.itemError(0)).isEqualTo(ErrorCode.EVENT_NOT_FOUND);

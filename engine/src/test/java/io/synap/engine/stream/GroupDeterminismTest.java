@@ -92,7 +92,7 @@ final class GroupDeterminismTest {
             store.appendMany(5_000);
             for (int round = 0; round < 2; round++) {
                 store.apply(new SharedGroupOperation.Delete(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP));
-                store.create(Config.plain(10_000));
+                store.create(Config.withoutLeases(10_000));
                 for (int i = 0; i < 50; i++) {
                     var _ = store.read("c", 100);
                 }
@@ -248,8 +248,10 @@ final class GroupDeterminismTest {
                         new StreamOperation.Settings(
                                 random.nextInt(3) * 100L, random.nextInt(2) * 5_000L, random.nextInt(2) * 900L, null));
             case 33 ->
-                random.nextInt(20) == 0 ? new StreamOperation.Delete(room) : new ShardControlOperation.Advance(3);
-            case 34, 35, 36, 37, 38, 39, 40 -> new ShardControlOperation.Advance(1 + random.nextInt(50));
+                random.nextInt(20) == 0
+                        ? new StreamOperation.Delete(room)
+                        : new ShardControlOperation.ExpireDueItems(3);
+            case 34, 35, 36, 37, 38, 39, 40 -> new ShardControlOperation.ExpireDueItems(1 + random.nextInt(50));
             default ->
                 new SharedGroupOperation.Read(
                         room, group, consumer, 1 + random.nextInt(20), 10_000, random.nextInt(9) == 0, 0, 10);

@@ -174,7 +174,7 @@ final class GroupLeaseTest {
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 25);
         store.now += 1_000;
-        store.apply(new ShardControlOperation.Advance(10));
+        store.apply(new ShardControlOperation.ExpireDueItems(10));
         assertThat(store.outcome.number()).isEqualTo(10);
         assertThat(store.group().availableCount()).isEqualTo(10);
         assertThat(store.read("b", 25)).startsWith("0x2, 1x2").endsWith("9x2");
@@ -183,7 +183,7 @@ final class GroupLeaseTest {
     @Test
     void leaseExpiryWakesWaitingConsumers() {
         List<String> ready = new ArrayList<>();
-        store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
+        store.engine.setReadinessListener((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
@@ -197,7 +197,7 @@ final class GroupLeaseTest {
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         List<String> ready = new ArrayList<>();
-        store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
+        store.engine.setReadinessListener((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
         store.apply(new SharedGroupOperation.Delete(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP));
         assertThat(ready).containsExactly(DataTypeStore.Kind.ROOM + " room");
         store.apply(new StreamOperation.Delete(SharedGroupFixture.ROOM));
@@ -207,12 +207,12 @@ final class GroupLeaseTest {
     @Test
     void raisingPendingLimitWakesWaitingConsumers() {
         store.appendMany(2);
-        store.create(Config.plain(1));
+        store.create(Config.withoutLeases(1));
         store.read("a", 1);
         List<String> ready = new ArrayList<>();
-        store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
-        store.apply(
-                new SharedGroupOperation.Configure(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Config.plain(2)));
+        store.engine.setReadinessListener((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
+        store.apply(new SharedGroupOperation.Configure(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Config.withoutLeases(2)));
         assertThat(ready).containsExactly(DataTypeStore.Kind.ROOM + " room");
     }
 

@@ -212,7 +212,7 @@ final class GroupSemanticsTest {
     @Test
     void readIsRejectedAtPendingEntryLimit() {
         store.appendMany(3);
-        store.create(SharedGroupOperation.Config.plain(2));
+        store.create(SharedGroupOperation.Config.withoutLeases(2));
         assertThat(store.read("a", 9)).isEqualTo("0, 1");
         store.read("b", 9);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
@@ -252,7 +252,7 @@ final class GroupSemanticsTest {
         store.apply(new SharedGroupOperation.SetPosition(
                 SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Start.AfterId(1, 0), 1));
         assertThat(store.group().entriesRead()).isEqualTo(1);
-        assertThat(store.group().consumerLag()).isEqualTo(4);
+        assertThat(store.group().offsetLag()).isEqualTo(4);
         assertThat(store.group().lag()).isEqualTo(3);
         store.trimTo(1);
         assertThat(store.group().lag()).isEqualTo(1);

@@ -41,7 +41,8 @@ final class InMemoryRunStore implements HistoryFileStore {
     }
 
     @Override
-    public void addErased(HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased) {
+    public void addCopyWithErasedRanges(
+            HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased) {
         byte[] content = file(source).clone();
         assertThat(content.length).isEqualTo(length);
         int end = 0;
@@ -69,7 +70,7 @@ final class InMemoryRunStore implements HistoryFileStore {
     }
 
     @Override
-    public boolean read(HistoryFileId fileId, int position, int length, long target) {
+    public boolean readIfInMemory(HistoryFileId fileId, int position, int length, long target) {
         reads++;
         boolean cached = covers(block, fileId, position, length)
                 || pinned.stream().anyMatch(range -> covers(range, fileId, position, length));
@@ -86,7 +87,7 @@ final class InMemoryRunStore implements HistoryFileStore {
     }
 
     @Override
-    public CompletionStage<Pin> load(List<HistoryFileRange> ranges) {
+    public CompletionStage<Pin> loadAndPin(List<HistoryFileRange> ranges) {
         for (HistoryFileRange range : ranges) {
             Objects.checkFromIndexSize(range.position(), range.length(), file(range.fileId()).length);
         }
@@ -103,7 +104,7 @@ final class InMemoryRunStore implements HistoryFileStore {
             return read.get();
         } catch (HistoryFileCacheMissException e) {
             misses++;
-            try (var _ = load(e.ranges()).toCompletableFuture().join()) {
+            try (var _ = loadAndPin(e.ranges()).toCompletableFuture().join()) {
                 return read.get();
             }
         }

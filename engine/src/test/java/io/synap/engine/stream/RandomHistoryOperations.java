@@ -78,8 +78,8 @@ final class RandomHistoryOperations {
             case 24 -> new SharedGroupOperation.Nack(name, group, new Retry.After(20), Bytes.EMPTY, pending());
             case 25 ->
                 new SharedGroupOperation.Redrive(name, group, new Selection.Matching(0, Bytes.EMPTY, 0, 0), 5, 0);
-            case 26, 27, 28 -> new ShardControlOperation.Advance(random.nextInt(1, 300));
-            case 29 -> random.nextInt(10) == 0 ? new ShardControlOperation.Skip() : remove();
+            case 26, 27, 28 -> new ShardControlOperation.ExpireDueItems(random.nextInt(1, 300));
+            case 29 -> random.nextInt(10) == 0 ? new ShardControlOperation.SkipSequences() : remove();
             default ->
                 new SharedGroupOperation.Read(name, group, consumer, count(), bytes(), random.nextInt(5) == 0, 0, 10);
         };
@@ -112,7 +112,7 @@ final class RandomHistoryOperations {
         long offset = offset();
         for (int left = count(); left > 0 && offset >= 0; left--, offset = room.ceiling(offset + 1)) {
             ids.add(new EventId(
-                    EventId.Kind.EXPLICIT, id(offset).millis(), id(offset).number()));
+                    EventId.Kind.EXPLICIT, id(offset).millis(), id(offset).sequence()));
         }
         return new StreamOperation.Remove(name, ids);
     }
@@ -122,13 +122,14 @@ final class RandomHistoryOperations {
         boolean approximate = random.nextBoolean();
         long limit = random.nextInt(3) == 0 ? random.nextInt(1, 200) : 0;
         return switch (random.nextInt(5)) {
-            case 0 -> new Trim(Trim.By.LENGTH, approximate, room.lengthFrom(offset), 0, limit);
+            case 0 -> new Trim(Trim.By.LENGTH, approximate, room.countLiveEventsFrom(offset), 0, limit);
             case 1 ->
                 new Trim(
-                        Trim.By.ID, approximate, id(offset).millis(), id(offset).number(), limit);
+                        Trim.By.ID, approximate, id(offset).millis(), id(offset).sequence(), limit);
             case 2 -> new Trim(Trim.By.OFFSET, approximate, offset, 0, limit);
             case 3 -> new Trim(Trim.By.BYTES, approximate, room.bytes() - random.nextLong(room.bytes()) / 2, 0, limit);
-            default -> new Trim(Trim.By.TIME, approximate, StoredStreamEvent.time(room.event(offset)), 0, limit);
+            default ->
+                new Trim(Trim.By.TIME, approximate, StoredStreamEvent.appendTimeMillis(room.event(offset)), 0, limit);
         };
     }
 

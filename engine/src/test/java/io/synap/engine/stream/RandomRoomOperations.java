@@ -56,7 +56,7 @@ final class RandomRoomOperations {
                         random.nextInt(-1, 300),
                         random.nextBoolean() ? 0 : millis - random.nextInt(100),
                         0);
-            case 8, 9, 10, 11 -> new ShardControlOperation.Advance(Long.MAX_VALUE);
+            case 8, 9, 10, 11 -> new ShardControlOperation.ExpireDueItems(Long.MAX_VALUE);
             default -> remove(room);
         };
     }

@@ -176,7 +176,7 @@ final class RoomEngineFixture implements AutoCloseable {
     }
 
     long advance(long most) {
-        return apply(new ShardControlOperation.Advance(most)).number();
+        return apply(new ShardControlOperation.ExpireDueItems(most)).number();
     }
 
     @Nullable
@@ -231,7 +231,8 @@ final class RoomEngineFixture implements AutoCloseable {
             throw new AssertionError(
                     "event counts " + StoredStreamEvent.fieldCount(event) + " fields of " + fields.size());
         }
-        return new Seen(StoredStreamEvent.offset(event), idOf(event), StoredStreamEvent.time(event), fields);
+        return new Seen(
+                StoredStreamEvent.offset(event), idOf(event), StoredStreamEvent.appendTimeMillis(event), fields);
     }
 
     /** Runs the housekeeping until there is nothing to do. */
@@ -265,7 +266,7 @@ final class RoomEngineFixture implements AutoCloseable {
             RawMemory.copy(image, 0, address, image.length);
             engine.restoreItems(shard.index(), address, image.length);
         }
-        engine.restoreEnd(shard.index(), sequence, time);
+        engine.completeRestore(shard.index(), sequence, time);
         now = time;
     }
 

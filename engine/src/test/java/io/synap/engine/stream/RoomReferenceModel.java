@@ -152,7 +152,7 @@ final class RoomReferenceModel {
     }
 
     private void append(Append append, String name, @Nullable ModelRoom present) {
-        if (present == null && !append.create()) {
+        if (present == null && !append.createsRoom()) {
             rejection = ErrorCode.ROOM_NOT_FOUND;
             return;
         }
@@ -273,7 +273,7 @@ final class RoomReferenceModel {
 
     private void setId(SetId set, ModelRoom room) {
         BigInteger id = id(set.millis(), set.number());
-        BigInteger removed = id(set.removedMillis(), set.removedNumber());
+        BigInteger removed = id(set.maxRemovedIdMillis(), set.maxRemovedIdNumber());
         if (!room.items.isEmpty() && room.items.getLast().id.compareTo(id) > 0) {
             rejection = ErrorCode.LAST_ID_TOO_SMALL;
         } else if (room.items.isEmpty() && room.trimmedTo > 0 && id.compareTo(room.lastId) < 0) {

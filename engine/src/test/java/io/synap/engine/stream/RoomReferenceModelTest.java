@@ -123,7 +123,7 @@ final class RoomReferenceModelTest {
             assertThat(room.trimmedTo()).isEqualTo(expected.trimmedTo);
             assertThat(RoomReferenceModel.id(room.lastIdMillis(), room.lastIdNumber()))
                     .isEqualTo(expected.lastId);
-            assertThat(RoomReferenceModel.id(room.removedIdMillis(), room.removedIdNumber()))
+            assertThat(RoomReferenceModel.id(room.maxDeletedIdMillis(), room.maxDeletedIdNumber()))
                     .isEqualTo(expected.removedId);
             assertThat(room.firstOffset())
                     .isEqualTo(
@@ -178,8 +178,8 @@ final class RoomReferenceModelTest {
             after = RoomEngineFixture.<Long>withText(
                     id,
                     (address, length) -> correlation
-                            ? rooms.correlated(address, length, from, 5, sink)
-                            : rooms.caused(address, length, from, 5, sink));
+                            ? rooms.findByCorrelationId(address, length, from, 5, sink)
+                            : rooms.findByCausationId(address, length, from, 5, sink));
         }
         return found;
     }

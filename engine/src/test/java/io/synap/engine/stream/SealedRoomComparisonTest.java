@@ -237,7 +237,7 @@ final class SealedRoomComparisonTest {
             long near = reference.event(reference.floor(Math.max(offset, reference.firstOffset())));
             long millis = StoredStreamEvent.idMillis(near);
             long number = StoredStreamEvent.idNumber(near) + random.nextInt(-1, 2);
-            long time = StoredStreamEvent.time(near) + random.nextInt(-1, 2);
+            long time = StoredStreamEvent.appendTimeMillis(near) + random.nextInt(-1, 2);
             long bytes = random.nextInt(1, 100_000);
             assertSame(name + " at " + offset, sealed, each -> {
                 StreamRoom room = each.rooms.room(name);
@@ -255,7 +255,7 @@ final class SealedRoomComparisonTest {
                                 room.ceilingOfId(millis, number),
                                 room.floorOfId(millis, number),
                                 room.ceilingOfTime(time)),
-                        room.ceiling(from) < 0 ? 0 : room.lengthFrom(room.ceiling(from)),
+                        room.ceiling(from) < 0 ? 0 : room.countLiveEventsFrom(room.ceiling(from)),
                         room.readOutlines(from, Long.MAX_VALUE, 100, bytes, OperationResultSink.NONE),
                         each.read(room, from, 5, false),
                         each.read(room, from, 5, true),
@@ -278,7 +278,7 @@ final class SealedRoomComparisonTest {
                 for (int left = most;
                         left > 0 && offset >= 0;
                         left--, offset = group.pendingEntries.deadLetters.ceiling(offset + 1)) {
-                    long event = group.event(group.deadLetter(offset));
+                    long event = group.event(group.deadLetterAt(offset));
                     reach(
                             "sealed dead letter",
                             event != 0 && StoredStreamEvent.isSealed(event) && offset < room.trimmedTo());

@@ -109,7 +109,7 @@ final class SealedRoomFixture implements AutoCloseable {
             long at = next;
             int left = most - events.size();
             next = store.loading(() -> back
-                    ? room.readBack(at, 0, left, 50_000, sink)
+                    ? room.readBackwards(at, 0, left, 50_000, sink)
                     : room.read(at, Long.MAX_VALUE, left, 50_000, sink));
         }
         return events;
@@ -134,8 +134,8 @@ final class SealedRoomFixture implements AutoCloseable {
             place = store.loading(() -> RoomEngineFixture.withText(
                     id,
                     (address, length) -> caused
-                            ? streams.caused(address, length, after, most, sink)
-                            : streams.correlated(address, length, after, most, sink)));
+                            ? streams.findByCausationId(address, length, after, most, sink)
+                            : streams.findByCorrelationId(address, length, after, most, sink)));
         }
         return found;
     }

@@ -157,7 +157,7 @@ final class SealedRoomTest {
         StreamOperation.Seal seal = sealed.sealUpTo(room(), 100);
         assertThat(sealed.apply(seal).applied()).isTrue();
         rooms.trim("r", Trim.By.OFFSET, 93);
-        var wider = new StreamOperation.Seal(ROOM, seal.epoch(), seal.firstOffset(), 200, seal.run());
+        var wider = new StreamOperation.Seal(ROOM, seal.epoch(), seal.firstOffset(), 200, seal.fileId());
         assertThat(sealed.apply(wider).applied()).isFalse();
         rooms.delete("r");
         fill(200);
@@ -187,7 +187,7 @@ final class SealedRoomTest {
     @Test
     void rangeReadStopsAtTheFirstEventThatMustBeLoadedFromDisk() {
         fillAndSeal(100);
-        assertThat(room().readBack(99, 0, 100, Long.MAX_VALUE, OperationResultSink.NONE))
+        assertThat(room().readBackwards(99, 0, 100, Long.MAX_VALUE, OperationResultSink.NONE))
                 .isEqualTo(92);
         var _ = sealed.seen(room(), room().event(0));
         assertThat(room().read(0, 99, 100, Long.MAX_VALUE, OperationResultSink.NONE))
@@ -288,7 +288,7 @@ final class SealedRoomTest {
         assertThat(files()).contains("<5>").doesNotContain("<10>");
         SharedConsumerGroup group =
                 Objects.requireNonNull(room().groups()).all().iterator().next();
-        assertThat(sealed.seen(room(), group.event(group.deadLetter(5))).value("data"))
+        assertThat(sealed.seen(room(), group.event(group.deadLetterAt(5))).value("data"))
                 .endsWith("<5>");
         sealed.apply(new SharedGroupOperation.Delete(ROOM, GROUP));
         assertThat(store.files).isEmpty();

@@ -60,7 +60,7 @@ final class SharedGroupFixture implements AutoCloseable {
 
     static final Bytes ROOM = Bytes.utf8("room");
     static final Bytes GROUP = Bytes.utf8("g");
-    static final Config PLAIN = Config.plain(1_000);
+    static final Config PLAIN = Config.withoutLeases(1_000);
     /** Leases of one second, three deliveries, no delays, dead letters. */
     static final Config LEASED = new Config(1_000, 3, 0, 0, false, 100, 1_000);
 
@@ -81,7 +81,7 @@ final class SharedGroupFixture implements AutoCloseable {
     }
 
     private static int shardOf(long operation) {
-        return HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        return HashSlots.shardOf(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
     }
 
     private static Shard withEncoded(Operation operation, LongFunction<Integer> index, StorageEngine engine) {
@@ -221,7 +221,7 @@ final class SharedGroupFixture implements AutoCloseable {
         now += millis;
         long done = 0;
         while (shard.nextDeadline() <= now) {
-            done += apply(new ShardControlOperation.Advance(10)).number();
+            done += apply(new ShardControlOperation.ExpireDueItems(10)).number();
         }
         return done;
     }
@@ -229,7 +229,7 @@ final class SharedGroupFixture implements AutoCloseable {
     @Nullable
     StreamRoom findRoom() {
         return withEncoded(new StreamOperation.Delete(ROOM), address -> new StreamRoom[] {
-            shard.streams().find(EncodedOperation.key(address), EncodedOperation.keyLength(address))
+            shard.streams().find(EncodedOperation.keyAddress(address), EncodedOperation.keyLength(address))
         })[0];
     }
 
@@ -329,7 +329,7 @@ final class SharedGroupFixture implements AutoCloseable {
             RawMemory.copy(items, 0, address, items.length);
             engine.restoreItems(shard.index(), address, items.length);
         }
-        engine.restoreEnd(shard.index(), sequence, time);
+        engine.completeRestore(shard.index(), sequence, time);
     }
 
     void assertSame(SharedGroupFixture copy) {

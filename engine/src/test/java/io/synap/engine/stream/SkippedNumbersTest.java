@@ -65,7 +65,7 @@ class SkippedNumbersTest {
     }
 
     private static void prepare(RoomEngineFixture store) {
-        store.apply(new QueueOperation.Configure(JOBS, QueueOperation.Mode.EITHER, Map.of()));
+        store.apply(new QueueOperation.Configure(JOBS, QueueOperation.ConfigureMode.EITHER, Map.of()));
         store.apply(new QueueOperation.Publish(JOBS, List.of(message(), message(), message())));
         store.fill("room", 3);
         store.apply(new SharedGroupOperation.Create(
@@ -89,7 +89,7 @@ class SkippedNumbersTest {
             List<String> before = work(lost, 1);
             before.addAll(work(lost, 2));
             assertThat(before).doesNotHaveDuplicates();
-            rest.apply(new ShardControlOperation.Skip());
+            rest.apply(new ShardControlOperation.SkipSequences());
             List<String> after = work(rest, 3);
             after.addAll(work(rest, 4));
             assertThat(after).doesNotHaveDuplicates().doesNotContainAnyElementsOf(before);
@@ -100,7 +100,7 @@ class SkippedNumbersTest {
     void offsetGapLeftByCrashRecoveryIsNotCountedAsEvents() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             store.fill("room", 3);
-            store.apply(new ShardControlOperation.Skip());
+            store.apply(new ShardControlOperation.SkipSequences());
             StreamRoom room = store.room("room");
             assertThat(room.nextOffset()).isEqualTo(3);
             assertThat(room.appendOffset()).isEqualTo(EpochSequenceNumbers.SKIPPED + 3);
@@ -113,7 +113,10 @@ class SkippedNumbersTest {
                             room.everContained(100),
                             room.everContained(EpochSequenceNumbers.SKIPPED + 3)))
                     .containsExactly(true, false, false, true);
-            assertThat(List.of(room.countFrom(0), room.countFrom(2), room.countFrom(EpochSequenceNumbers.SKIPPED + 4)))
+            assertThat(List.of(
+                            room.countOffsetsFrom(0),
+                            room.countOffsetsFrom(2),
+                            room.countOffsetsFrom(EpochSequenceNumbers.SKIPPED + 4)))
                     .containsExactly(5L, 3L, 1L);
         }
     }
@@ -142,7 +145,7 @@ class SkippedNumbersTest {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             StreamRoom room = beforeCarry(store);
             store.fill("room", 1);
-            store.apply(new ShardControlOperation.Skip());
+            store.apply(new ShardControlOperation.SkipSequences());
             store.fill("room", 1);
 
             assertThat(room.everContained(EpochSequenceNumbers.SKIPPED + 3)).isFalse();
@@ -153,7 +156,7 @@ class SkippedNumbersTest {
     void clientCanContinueItsOwnEventIdSequenceAfterCrashRecovery() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             assertThat(store.add("room", "5-1", "data", "a")).isEqualTo("5-1");
-            store.apply(new ShardControlOperation.Skip());
+            store.apply(new ShardControlOperation.SkipSequences());
             assertThat(store.add("room", "5-2", "data", "b")).isEqualTo("5-2");
         }
     }
@@ -164,12 +167,12 @@ class SkippedNumbersTest {
                 RoomEngineFixture replayed = new RoomEngineFixture(2);
                 RoomEngineFixture restored = new RoomEngineFixture(3)) {
             prepare(store);
-            store.apply(new ShardControlOperation.Skip());
+            store.apply(new ShardControlOperation.SkipSequences());
             byte[] image = store.image().toByteArray();
             long sequence = store.shard.sequence();
             int logged = store.log.size();
             work(store, 1);
-            store.apply(new ShardControlOperation.Skip());
+            store.apply(new ShardControlOperation.SkipSequences());
             work(store, 2);
             replayed.replay(store.log);
             restored.restore(image, sequence, store.now);

@@ -37,7 +37,7 @@ final class StreamRoomTest {
     }
 
     private static EventIdPair removed(StreamRoom room) {
-        return new EventIdPair(room.removedIdMillis(), room.removedIdNumber());
+        return new EventIdPair(room.maxDeletedIdMillis(), room.maxDeletedIdNumber());
     }
 
     @Test
@@ -111,7 +111,8 @@ final class StreamRoomTest {
         List<Long> back = new ArrayList<>();
         long from = 1_500;
         while (from >= 0) {
-            from = room.readBack(from, 1_000, 64, Long.MAX_VALUE, event -> back.add(StoredStreamEvent.offset(event)));
+            from = room.readBackwards(
+                    from, 1_000, 64, Long.MAX_VALUE, event -> back.add(StoredStreamEvent.offset(event)));
         }
         assertThat(back.reversed()).isEqualTo(range(1_000, 1_501));
         List<Long> some = new ArrayList<>();
@@ -305,11 +306,11 @@ final class StreamRoomTest {
         store.now += 2_000;
         assertThat(store.advance(100)).isZero();
         unread[0] = 4;
-        store.shard.streams().onProtectionChanged(room);
+        store.shard.streams().reapplyRetention(room);
         assertThat(store.offsets("r")).isEqualTo(range(4, 8));
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
         unread[0] = Long.MAX_VALUE;
-        store.shard.streams().onProtectionChanged(room);
+        store.shard.streams().reapplyRetention(room);
         assertThat(store.advance(100)).isEqualTo(3);
         assertThat(store.trim("r", By.LENGTH, 0)).isZero();
     }
@@ -362,7 +363,8 @@ final class StreamRoomTest {
     @Test
     void appendWakesBlockedReadersButTrimDoesNot() {
         List<String> ready = new ArrayList<>();
-        store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
+        store.engine.setReadinessListener(
+                (shard, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
         store.fill("r", 1);
         store.trim("r", By.LENGTH, 0);
         assertThat(ready).containsExactly("ROOM {t}r");
@@ -375,7 +377,7 @@ final class StreamRoomTest {
         }
         List<String> names = new ArrayList<>();
         for (StreamRoom room :
-                store.shard.streams().after(RoomEngineFixture.name("a").toArray())) {
+                store.shard.streams().roomsAfter(RoomEngineFixture.name("a").toArray())) {
             names.add(new String(room.name(), StandardCharsets.UTF_8));
         }
         assertThat(names).containsExactly("{t}b", "{t}c");

@@ -58,7 +58,7 @@ public final class AlertingExtension implements Extension {
                 logs.index(),
                 context.get(HttpAndMailTransport.class),
                 context.get(ServerMetricSource.class));
-        logs.projects().onRemoval(alerts::removeProject);
+        logs.projects().addRemovalListener(alerts::removeProject);
         alerts.register(handlers, context.get(ExtensionFeatureLevel.class));
         return alerts;
     }

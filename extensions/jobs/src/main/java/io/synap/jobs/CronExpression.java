@@ -47,13 +47,15 @@ final class CronExpression {
     static final long NEVER = Long.MAX_VALUE;
 
     private static final int CHARS_MAX = 200;
+
     /** The search horizon. The rarest match, February 29 on a given day of the week, recurs within 40 years. */
-    private static final int YEARS_MAX = 41;
+    private static final int SEARCH_YEARS_MAX = 41;
+
     /**
      * Clock changes below this size are treated as daylight saving. Ticks skipped by a larger change, such as a move of
      * the date line, are lost.
      */
-    private static final Duration SHIFT_MAX = Duration.ofHours(3);
+    private static final Duration DAYLIGHT_SAVING_SHIFT_MAX = Duration.ofHours(3);
 
     private static final Map<String, String> NICKNAMES = Map.of(
             "@yearly",
@@ -119,16 +121,16 @@ final class CronExpression {
         // The parser reads SUN as 7, which is right only at the end of a range.
         plain[5] = plain[5].replaceAll("(?<!-)SUN", "0").replace("0-SUN", "0-0");
         com.cronutils.model.Cron parsed = PARSER.parse(String.join(" ", plain));
-        seconds = values(parsed.retrieve(CronFieldName.SECOND));
-        minutes = values(parsed.retrieve(CronFieldName.MINUTE));
-        hours = values(parsed.retrieve(CronFieldName.HOUR));
-        months = values(parsed.retrieve(CronFieldName.MONTH));
-        BitSet monthDays = values(parsed.retrieve(CronFieldName.DAY_OF_MONTH));
-        BitSet weekdays = values(parsed.retrieve(CronFieldName.DAY_OF_WEEK));
+        seconds = matchingValues(parsed.retrieve(CronFieldName.SECOND));
+        minutes = matchingValues(parsed.retrieve(CronFieldName.MINUTE));
+        hours = matchingValues(parsed.retrieve(CronFieldName.HOUR));
+        months = matchingValues(parsed.retrieve(CronFieldName.MONTH));
+        BitSet monthDays = matchingValues(parsed.retrieve(CronFieldName.DAY_OF_MONTH));
+        BitSet weekdays = matchingValues(parsed.retrieve(CronFieldName.DAY_OF_WEEK));
         weekdays.set(DayOfWeek.SUNDAY.getValue(), weekdays.get(0) || weekdays.get(DayOfWeek.SUNDAY.getValue()));
-        Predicate<LocalDate> day = dayOfMonthField.dates(date -> monthDays.get(date.getDayOfMonth()));
-        Predicate<LocalDate> weekday =
-                dayOfWeekField.dates(date -> weekdays.get(date.getDayOfWeek().getValue()));
+        Predicate<LocalDate> day = dayOfMonthField.datePredicate(date -> monthDays.get(date.getDayOfMonth()));
+        Predicate<LocalDate> weekday = dayOfWeekField.datePredicate(
+                date -> weekdays.get(date.getDayOfWeek().getValue()));
         // As in Vixie cron, if both day fields are restricted, a date needs to match only one of them.
         days = dayOfMonthField.isStar() || dayOfWeekField.isStar() ? day.and(weekday) : day.or(weekday);
         hasFixedTimeOfDay = !fields[1].startsWith("*") && !fields[2].startsWith("*");
@@ -161,7 +163,7 @@ final class CronExpression {
             return plain.isEmpty() ? "*" : String.join(",", plain);
         }
 
-        Predicate<LocalDate> dates(Predicate<LocalDate> ofPlainText) {
+        Predicate<LocalDate> datePredicate(Predicate<LocalDate> ofPlainText) {
             return plain.isEmpty() ? rules : ofPlainText.or(rules);
         }
     }
@@ -200,7 +202,7 @@ final class CronExpression {
         }
     }
 
-    private static BitSet values(CronField field) {
+    private static BitSet matchingValues(CronField field) {
         BitSet values = new BitSet();
         addMatchingValues(field.getExpression(), 1, field.getConstraints(), values);
         return values;
@@ -237,9 +239,9 @@ final class CronExpression {
     }
 
     /** The first tick after this time, or {@link #NEVER}. */
-    long next(long afterMillis) {
+    long nextTickAfter(long afterMillis) {
         Instant from = Instant.ofEpochSecond(Math.floorDiv(afterMillis, 1000) + 1);
-        LocalDate end = LocalDate.ofInstant(from, ZoneOffset.UTC).plusYears(YEARS_MAX);
+        LocalDate end = LocalDate.ofInstant(from, ZoneOffset.UTC).plusYears(SEARCH_YEARS_MAX);
         // Each iteration searches up to the next change of the UTC offset.
         while (true) {
             ZoneOffset offset = zone.getOffset(from);
@@ -247,7 +249,7 @@ final class CronExpression {
             ZoneOffsetTransition previousTransition = zone.previousTransition(from.plusSeconds(1));
             if (hasFixedTimeOfDay
                     && previousTransition != null
-                    && previousTransition.getDuration().abs().compareTo(SHIFT_MAX) < 0) {
+                    && previousTransition.getDuration().abs().compareTo(DAYLIGHT_SAVING_SHIFT_MAX) < 0) {
                 // Resume from the local time just before the clock change. Skipped local times then fire at the change,
                 // and repeated ones do not fire twice.
                 boolean skipped = previousTransition.isGap()
@@ -296,7 +298,8 @@ final class CronExpression {
 
     /** Returns the ticks in (afterMillis, lastMillis]. */
     LongStream ticks(long afterMillis, long lastMillis) {
-        return LongStream.iterate(next(afterMillis), tick -> tick <= lastMillis && tick != NEVER, this::next);
+        return LongStream.iterate(
+                nextTickAfter(afterMillis), tick -> tick <= lastMillis && tick != NEVER, this::nextTickAfter);
     }
 
     /**

@@ -43,7 +43,7 @@ final class JobExecutor {
     }
 
     void handle(String typeId, Delivery<byte[]> delivery) throws IOException, InterruptedException {
-        JobType type = jobStore.with(contents -> JobTypeRegistry.find(contents, typeId));
+        JobType type = jobStore.callLocked(contents -> JobTypeRegistry.find(contents, typeId));
         JobRun run = retryWhileStorageFull(contents -> begin(contents, type, delivery));
         // Execute only messages whose hash the server recorded when it enqueued them. Otherwise, any client that may
         // publish to the queue could trigger a job.
@@ -81,7 +81,7 @@ final class JobExecutor {
         long deadlineNanos = System.nanoTime() + JobTypeCommands.TIMEOUT_MAX.toNanos();
         while (true) {
             try {
-                return jobStore.with(change);
+                return jobStore.callLocked(change);
             } catch (SynapClientException e) {
                 boolean isFull = e.is(ErrorCode.DISK_FULL) || e.is(ErrorCode.OUT_OF_MEMORY);
                 if (!isFull || System.nanoTime() - deadlineNanos > 0) {
@@ -100,7 +100,7 @@ final class JobExecutor {
         contents.find(JobRun.class, id)
                 .map(run -> run.with(
                         run.state().withStatus(JobRun.COMPLETED, run.state().error(), now)))
-                .ifPresent(run -> runs.save(
+                .ifPresent(run -> runs.saveAndNotify(
                         contents,
                         type,
                         List.of(run),
@@ -111,8 +111,8 @@ final class JobExecutor {
         StoredMessage message = runs.peek(type, delivery.messageId())
                 .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
                 .message();
-        JobRun run = runs.currentRun(contents, type, message);
-        runs.save(contents, type, List.of(run), List.of());
+        JobRun run = runs.deriveRunFromMessage(contents, type, message);
+        runs.saveAndNotify(contents, type, List.of(run), List.of());
         return run;
     }
 }

@@ -46,7 +46,7 @@ final class JobRunCommands {
     private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("id", "type", "queue");
     private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
             .text("type", JobRun::type)
-            .ranked("status", JobRun.STATUSES, run -> run.state().status())
+            .orderedEnum("status", JobRun.STATUSES, run -> run.state().status())
             .text("schedule", JobRun::schedule)
             .time("tick_ms", JobRun::tickMs)
             .integer("attempts", run -> run.state().attempts())
@@ -72,15 +72,15 @@ final class JobRunCommands {
     void register(ExtensionHandler.Registry handlers) {
         handlers.add(
                 JobRunDescriptors.RUN,
-                request -> jobStore.with(contents -> start(
+                request -> jobStore.callLocked(contents -> start(
                         contents,
                         request,
                         JobTypeRegistry.findAuthorized(contents, request, Permission.WRITE),
                         "",
                         boundedJsonArgument(request, PAYLOAD, PAYLOAD_BYTES_MAX))));
-        handlers.add(JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)));
+        handlers.add(JobRunDescriptors.REPORT, request -> jobStore.callLocked(contents -> report(contents, request)));
         handlers.add(JobRunDescriptors.LIST_RUNS, this::list);
-        handlers.add(JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
+        handlers.add(JobRunDescriptors.GET_RUN, request -> jobStore.callLocked(contents -> get(contents, request)));
     }
 
     /** Reads a JSON argument and checks its size. Returns an empty object if it is absent. */
@@ -107,8 +107,9 @@ final class JobRunCommands {
         UnpublishedJob.Cause cause = new UnpublishedJob.Cause(
                 schedule,
                 0,
-                request.line(CORRELATION_ID, correlationHeader.isEmpty() ? recipient.requestId() : correlationHeader),
-                request.line(CAUSATION_ID, recipient.requestId()),
+                request.singleLineText(
+                        CORRELATION_ID, correlationHeader.isEmpty() ? recipient.requestId() : correlationHeader),
+                request.singleLineText(CAUSATION_ID, recipient.requestId()),
                 recipient);
         long now = store.nowMillis();
         long due = now + request.integer(DELAY_MS, 0);
@@ -119,7 +120,7 @@ final class JobRunCommands {
                     JobReplyFieldFilter.restrictToCaller(
                             request, type.id(), existingRun.get().json(), FIELDS_WITHOUT_READ_PERMISSION));
         }
-        var _ = runs.requireCapacity(contents, type);
+        var _ = runs.ensureCapacity(contents, type);
         runs.publish(contents, type, List.of(UnpublishedJob.of(id, type.id(), payload, cause, now, due)), List.of());
         JobRun run = contents.find(JobRun.class, id).orElseThrow();
         if (run.is(JobRun.CANCELLED)) {
@@ -170,21 +171,22 @@ final class JobRunCommands {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "the history follows no further jobs until some have ended");
         }
-        JobRun currentRun = runs.currentRun(contents, type, message);
+        JobRun currentRun = runs.deriveRunFromMessage(contents, type, message);
         JobRun.State state = currentRun.state();
         JobRun run = currentRun.with(state.withProgress(
                 percent < 0 ? state.progress() : (int) percent, request.has(NOTE) ? note : state.note()));
         // Update the queue checkpoint too, so that the next queue poll does not count this delivery again.
-        List<JobStore.Item> extraItems = new ArrayList<>(List.of(JobRunTracker.checkpointIncluding(contents, run)));
+        List<JobStore.Item> extraItems =
+                new ArrayList<>(List.of(JobRunTracker.checkpointWithDeliveriesOf(contents, run)));
         if (request.has(RESULT)) {
             extraItems.add(new JobStore.Result(run.id(), result));
         }
-        runs.save(contents, type, List.of(run), extraItems);
+        runs.saveAndNotify(contents, type, List.of(run), extraItems);
         return ExtensionReply.of(run.json());
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        List<JobRun> readable = jobStore.with(contents -> contents.list(JobType.class).stream()
+        List<JobRun> readable = jobStore.callLocked(contents -> contents.list(JobType.class).stream()
                 .filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue()))
                 .flatMap(type ->
                         Stream.of(JobStore.Group.values()).flatMap(group -> contents.runs(type.id(), group).stream()))
@@ -197,7 +199,7 @@ final class JobRunCommands {
                 .filter(found -> request.caller().hasQueuePermission(Permission.READ, JobType.queue(found.type())))
                 .orElseThrow(() -> new SynapException(ErrorCode.JOB_NOT_FOUND, "the history has no job with this id"));
         ObjectNode json = run.json();
-        contents.result(run.id()).ifPresent(result -> json.set("result", result));
+        contents.readResult(run.id()).ifPresent(result -> json.set("result", result));
         return ExtensionReply.of(json);
     }
 }

@@ -37,10 +37,10 @@ final class JobRunHistory {
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunHistory.class);
     /** The limit on open runs across all job types. Each run takes a few hundred bytes of heap. */
-    private static final int OPEN_MAX = 20_000;
+    private static final int OPEN_RUNS_MAX = 20_000;
 
     /** The limit on retained finished runs, divided equally among the job types. */
-    private static final int ENDED_MAX = 10_000;
+    private static final int FINISHED_RUNS_MAX = 10_000;
 
     /** An upper bound on the storage for one scheduled job, including its message and run. */
     private static final int SCHEDULED_BYTES_MAX = 10 << 10;
@@ -71,7 +71,7 @@ final class JobRunHistory {
     }
 
     /** Creates the queue of a type, or changes its settings. */
-    void configure(JobType type) {
+    void createOrConfigureQueue(JobType type) {
         queues.create(
                 type.queue(),
                 QueueSettings.none()
@@ -92,7 +92,7 @@ final class JobRunHistory {
     /** Returns the statistics of the type's queue, creating the queue if necessary. */
     QueueStats statsOrCreateQueue(JobType type) {
         return stats(type).orElseGet(() -> {
-            configure(type);
+            createOrConfigureQueue(type);
             return queues.stats(type.queue());
         });
     }
@@ -111,7 +111,7 @@ final class JobRunHistory {
                         .mapToLong(each ->
                                 contents.runs(each.id(), JobStore.Group.OPEN).size())
                         .sum();
-        return OPEN_MAX - openRuns;
+        return OPEN_RUNS_MAX - openRuns;
     }
 
     /**
@@ -119,15 +119,15 @@ final class JobRunHistory {
      *
      * @throws SynapException QUEUE_FULL
      */
-    long requireCapacity(JobStore.Contents contents, JobType type) {
+    long ensureCapacity(JobStore.Contents contents, JobType type) {
         QueueStats queue = statsOrCreateQueue(type);
         long configuredMax = queue.settings().maxDepth().orElse(0);
-        long depthMax = configuredMax == 0 ? OPEN_MAX : configuredMax;
+        long depthMax = configuredMax == 0 ? OPEN_RUNS_MAX : configuredMax;
         long capacityByCount = Math.min(remainingRunCapacity(contents, type), depthMax - queue.depth());
         if (capacityByCount <= 0) {
             throw new SynapException(
                     ErrorCode.QUEUE_FULL,
-                    "too many jobs wait: at most " + depthMax + " of a type (jobs.waiting_max), and " + OPEN_MAX
+                    "too many jobs wait: at most " + depthMax + " of a type (jobs.waiting_max), and " + OPEN_RUNS_MAX
                             + " of all types");
         }
         var _ = evictRunsIfFull(contents);
@@ -180,7 +180,7 @@ final class JobRunHistory {
             if (id.isNull()) {
                 String reason = "the queue has refused the message: "
                         + responses.get(i).get("error").text();
-                save(
+                saveAndNotify(
                         contents,
                         type,
                         List.of(run.with(run.state().withStatus(JobRun.CANCELLED, reason, store.nowMillis()))),
@@ -191,7 +191,7 @@ final class JobRunHistory {
         }
         try {
             if (!published.isEmpty()) {
-                contents.record(published);
+                contents.putHistory(published);
             }
         } catch (SynapException | SynapClientException e) {
             // The jobs are published, so the caller must not get an error. After a restart the run tracker finds their
@@ -217,7 +217,7 @@ final class JobRunHistory {
      * Returns the message's run, updated to the message's current state, or creates one if the history has none. Does
      * not store it.
      */
-    JobRun currentRun(JobStore.Contents contents, JobType type, StoredMessage message) {
+    JobRun deriveRunFromMessage(JobStore.Contents contents, JobType type, StoredMessage message) {
         JobRun run = findRun(contents, type, message).orElseGet(() -> JobRun.ofExternalMessage(type.id(), message));
         String status = switch (message.state()) {
             case LEASED -> JobRun.RUNNING;
@@ -262,7 +262,8 @@ final class JobRunHistory {
      * Stores runs in batches and sends notifications for those that have just finished. The extra items are stored with
      * the last batch.
      */
-    void save(JobStore.Contents contents, JobType type, List<JobRun> runs, List<? extends JobStore.Item> extraItems) {
+    void saveAndNotify(
+            JobStore.Contents contents, JobType type, List<JobRun> runs, List<? extends JobStore.Item> extraItems) {
         int from = 0;
         do {
             List<JobRun> batch = runs.subList(from, Math.min(runs.size(), from + BATCH_MAX));
@@ -279,12 +280,12 @@ final class JobRunHistory {
             from += BATCH_MAX;
             List<JobStore.Item> items = new ArrayList<>(batch);
             items.addAll(from >= runs.size() ? extraItems : List.of());
-            contents.record(items);
+            contents.putHistory(items);
             newlyFinished.forEach(run -> notifyFinished(type, run));
         } while (from < runs.size());
-        trim(contents, type);
+        trimFinishedRuns(contents, type);
         if (!type.runsInServer()) {
-            // Worker results and directly published jobs bypass requireCapacity, so enforce the memory budget here.
+            // Worker results and directly published jobs bypass ensureCapacity, so enforce the memory budget here.
             var _ = evictRunsIfFull(contents);
         }
     }
@@ -320,10 +321,10 @@ final class JobRunHistory {
      * Removes the type's oldest finished runs beyond the limit. Dead-lettered runs are limited separately, so that
      * completed runs do not evict runs that can be redriven.
      */
-    void trim(JobStore.Contents contents, JobType type) {
+    void trimFinishedRuns(JobStore.Contents contents, JobType type) {
         int runsMax = Math.min(
                 settings.historyMax(),
-                ENDED_MAX / Math.max(1, contents.list(JobType.class).size()));
+                FINISHED_RUNS_MAX / Math.max(1, contents.list(JobType.class).size()));
         for (JobStore.Group group : List.of(JobStore.Group.DEAD, JobStore.Group.ENDED)) {
             Collection<JobRun> runs = contents.runs(type.id(), group);
             contents.removeRuns(

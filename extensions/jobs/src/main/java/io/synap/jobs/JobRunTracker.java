@@ -60,7 +60,7 @@ final class JobRunTracker {
      * Returns the checkpoint to store with a run that changes between polls, so that its deliveries are not counted
      * twice.
      */
-    static JobStore.QueueCheckpoint checkpointIncluding(JobStore.Contents contents, JobRun run) {
+    static JobStore.QueueCheckpoint checkpointWithDeliveriesOf(JobStore.Contents contents, JobRun run) {
         JobStore.QueueCheckpoint checkpoint = lastCheckpoint(contents, run.type());
         return new JobStore.QueueCheckpoint(
                 checkpoint.id(),
@@ -92,7 +92,7 @@ final class JobRunTracker {
         if (hasChanged) {
             reconcile(contents, type, checkpoint, statsBeforeScan);
         }
-        runHistory.trim(contents, type);
+        runHistory.trimFinishedRuns(contents, type);
         pollBackoff.recordPoll(type.id(), hasChanged, statsBeforeScan.depth() == 0);
     }
 
@@ -107,14 +107,14 @@ final class JobRunTracker {
         for (Iterator<StoredMessage> all = messages(type).iterator(); all.hasNext(); ) {
             StoredMessage message = all.next();
             if (JobRunHistory.findRun(contents, type, message).isPresent() || remainingCapacity-- > 0) {
-                JobRun run = runHistory.currentRun(contents, type, message);
+                JobRun run = runHistory.deriveRunFromMessage(contents, type, message);
                 runsInQueue.putIfAbsent(run.id(), run);
             }
         }
         // Also check dead runs if dead letters have left the queue, because a worker can finish a redriven job between
         // two polls.
         boolean checksDeadRuns = !type.runsInServer()
-                && removedDeadLetters(statsBeforeScan.counts()) != removedDeadLetters(checkpoint.counts());
+                && deadLetterRemovalCounter(statsBeforeScan.counts()) != deadLetterRemovalCounter(checkpoint.counts());
         List<JobRun> missing = Stream.concat(
                         contents.runs(type.id(), JobStore.Group.OPEN).stream(),
                         contents.runs(type.id(), JobStore.Group.DEAD).stream()
@@ -127,15 +127,15 @@ final class JobRunTracker {
             deadLetters(type)
                     .filter(letter ->
                             JobRunHistory.findRun(contents, type, letter).isPresent())
-                    .map(letter -> runHistory.currentRun(contents, type, letter))
+                    .map(letter -> runHistory.deriveRunFromMessage(contents, type, letter))
                     .forEach(run -> runsInQueue.putIfAbsent(run.id(), run));
         }
         missing.stream()
                 .filter(run -> run.state().messageId() != 0 && !runsInQueue.containsKey(run.id()))
                 .forEach(run -> runHistory
                         .peek(type, run.state().messageId())
-                        .ifPresent(found ->
-                                runsInQueue.put(run.id(), runHistory.currentRun(contents, type, found.message()))));
+                        .ifPresent(found -> runsInQueue.put(
+                                run.id(), runHistory.deriveRunFromMessage(contents, type, found.message()))));
         QueueStats statsAfterScan = runHistory.statsOrCreateQueue(type);
         boolean countersWereStable = statsAfterScan.counts().equals(statsBeforeScan.counts());
         List<JobRun> changed = new ArrayList<>();
@@ -166,7 +166,7 @@ final class JobRunTracker {
                 run.isOpen() || vanishedDeadRuns <= redriven
                         ? inferFinalStatus(type, run, checkpoint.counts(), statsAfterScan, unobservedDeliveries)
                         : afterDeadLetterVanished(run, redriven > 0)));
-        runHistory.save(
+        runHistory.saveAndNotify(
                 contents,
                 type,
                 changed,
@@ -175,7 +175,7 @@ final class JobRunTracker {
     }
 
     /** Returns a counter that increases whenever a dead letter leaves the queue. */
-    private static long removedDeadLetters(QueueStats.Counts counts) {
+    private static long deadLetterRemovalCounter(QueueStats.Counts counts) {
         return counts.redriven() + counts.deadLettersDropped() + counts.removed() + counts.purged();
     }
 
@@ -223,11 +223,11 @@ final class JobRunTracker {
     }
 
     private Stream<StoredMessage> messages(JobType type) {
-        return pages(cursor -> queues.messages(type.queue(), PAGE_MESSAGES, cursor));
+        return streamPagedMessages(cursor -> queues.messages(type.queue(), PAGE_MESSAGES, cursor));
     }
 
     private Stream<StoredMessage> deadLetters(JobType type) {
-        return pages(cursor -> {
+        return streamPagedMessages(cursor -> {
             DeadLetterPage page =
                     queues.deadLetters().list(type.queue(), DeadLetterFilter.all(), PAGE_MESSAGES, cursor);
             return new MessagePage(page.letters(), page.cursor());
@@ -235,7 +235,7 @@ final class JobRunTracker {
     }
 
     /** Streams messages with only one page on the heap at a time. */
-    private static Stream<StoredMessage> pages(Function<Optional<String>, MessagePage> read) {
+    private static Stream<StoredMessage> streamPagedMessages(Function<Optional<String>, MessagePage> read) {
         return StorageCalls.pages(
                         read.apply(Optional.empty()),
                         page -> page.cursor().map(Optional::of).map(read))

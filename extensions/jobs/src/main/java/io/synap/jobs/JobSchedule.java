@@ -68,7 +68,8 @@ record JobSchedule(
     /** Returns a copy that continues with the first tick after this time. */
     JobSchedule resumingAfter(long millis, boolean isPaused) {
         return withPosition(
-                new Position(millis, cronExpression().next(millis), position.lastTickMs(), position.lastMissedMs()),
+                new Position(
+                        millis, cronExpression().nextTickAfter(millis), position.lastTickMs(), position.lastMissedMs()),
                 isPaused);
     }
 

@@ -53,7 +53,7 @@ final class JobScheduleCommands {
     private static final Duration POSITION_AHEAD_MAX = Duration.ofHours(3);
 
     private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("id", "type", "paused");
-    private static final ListQuerySchema<JobSchedule> FIELDS = ListQuerySchema.of("id", JobSchedule::id)
+    private static final ListQuerySchema<JobSchedule> LIST_SCHEMA = ListQuerySchema.of("id", JobSchedule::id)
             .text("type", JobSchedule::type)
             .text("time_zone", JobSchedule::timeZone)
             .flag("paused", JobSchedule::paused)
@@ -64,37 +64,43 @@ final class JobScheduleCommands {
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobScheduler scheduler;
-    private final JobRunCommands runs;
+    private final JobRunCommands runCommands;
     private final Runnable onChange;
 
     JobScheduleCommands(
-            LogProjectStore store, JobStore jobStore, JobScheduler scheduler, JobRunCommands runs, Runnable onChange) {
+            LogProjectStore store,
+            JobStore jobStore,
+            JobScheduler scheduler,
+            JobRunCommands runCommands,
+            Runnable onChange) {
         this.store = store;
         this.jobStore = jobStore;
         this.scheduler = scheduler;
-        this.runs = runs;
+        this.runCommands = runCommands;
         this.onChange = onChange;
     }
 
     void register(ExtensionHandler.Registry handlers) {
         handlers.add(
                 JobScheduleDescriptors.CREATE_SCHEDULE,
-                request -> jobStore.with(contents -> create(contents, request)));
+                request -> jobStore.callLocked(contents -> create(contents, request)));
         handlers.add(JobScheduleDescriptors.LIST_SCHEDULES, this::list);
         handlers.add(
                 JobScheduleDescriptors.GET_SCHEDULE,
-                request -> jobStore.with(
-                        contents -> ExtensionReply.of(json(findAuthorized(contents, request, ID, Permission.READ)))));
+                request -> jobStore.callLocked(
+                        contents -> ExtensionReply.of(toJson(findAuthorized(contents, request, ID, Permission.READ)))));
         handlers.add(
                 JobScheduleDescriptors.UPDATE_SCHEDULE,
                 request -> update(request, before -> request.flag(PAUSED, before.paused())));
         handlers.add(
                 JobScheduleDescriptors.DELETE_SCHEDULE,
-                request -> jobStore.with(
+                request -> jobStore.callLocked(
                         contents -> delete(contents, findAuthorized(contents, request, ID, Permission.CONFIGURE))));
         handlers.add(JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true));
         handlers.add(JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false));
-        handlers.add(JobScheduleDescriptors.RUN_SCHEDULE, request -> jobStore.with(contents -> run(contents, request)));
+        handlers.add(
+                JobScheduleDescriptors.RUN_SCHEDULE,
+                request -> jobStore.callLocked(contents -> triggerNow(contents, request)));
         handlers.add(JobScheduleDescriptors.GET_TIMES, this::listNextTicks);
     }
 
@@ -131,19 +137,20 @@ final class JobScheduleCommands {
         }
         scheduler.requireCapacity(contents);
         JobSchedule defaults = JobSchedule.of(id, type.id(), request.text(CRON), store.nowMillis());
-        return ExtensionReply.of(json(save(contents, defaults, request, request.flag(PAUSED))));
+        return ExtensionReply.of(toJson(applyRequestAndSave(contents, defaults, request, request.flag(PAUSED))));
     }
 
     private ExtensionReply update(ExtensionRequest request, Predicate<JobSchedule> paused) {
-        return jobStore.with(contents -> {
+        return jobStore.callLocked(contents -> {
             JobSchedule before = findAuthorized(contents, request, ID, Permission.CONFIGURE);
-            JobSchedule saved = save(contents, before, request, paused.test(before));
+            JobSchedule saved = applyRequestAndSave(contents, before, request, paused.test(before));
             return ExtensionReply.of(JobReplyFieldFilter.restrictToCaller(
-                    request, saved.type(), json(saved), FIELDS_WITHOUT_READ_PERMISSION));
+                    request, saved.type(), toJson(saved), FIELDS_WITHOUT_READ_PERMISSION));
         });
     }
 
-    private JobSchedule save(JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
+    private JobSchedule applyRequestAndSave(
+            JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
         JobType type = JobTypeRegistry.find(contents, before.type());
         if (!paused || request.has(PAYLOAD)) {
             // The schedule publishes jobs on the caller's behalf, so the caller needs permission to publish.
@@ -177,11 +184,11 @@ final class JobScheduleCommands {
                     : Math.max(resumeAfterMillis, now);
         }
         JobSchedule schedule = requested.resumingAfter(resumeAfterMillis, paused);
-        // Unlike commit, update succeeds when memory is full. Use it unless the schedule grows, so that an operator can
-        // still pause it.
+        // Unlike commit, putDurably succeeds when memory is full. Use it unless the schedule grows, so that an operator
+        // can still pause it.
         if (scheduler.find(contents, before.id()).isPresent()
                 && requested.payload().length() <= before.payload().length()) {
-            contents.update(schedule);
+            contents.putDurably(schedule);
         } else {
             var _ = contents.commit(List.of(schedule), List.of());
         }
@@ -190,7 +197,7 @@ final class JobScheduleCommands {
     }
 
     private static CronExpression requireFutureTick(CronExpression cron, long afterMillis) {
-        if (cron.next(afterMillis) == CronExpression.NEVER) {
+        if (cron.nextTickAfter(afterMillis) == CronExpression.NEVER) {
             throw ExtensionRequest.invalid("cron never fires: no such day and time exists in its time zone");
         }
         return cron;
@@ -204,9 +211,9 @@ final class JobScheduleCommands {
         return ExtensionReply.deleted(schedule.id());
     }
 
-    private ExtensionReply run(JobStore.Contents contents, ExtensionRequest request) {
+    private ExtensionReply triggerNow(JobStore.Contents contents, ExtensionRequest request) {
         JobSchedule schedule = findAuthorized(contents, request, ID, Permission.WRITE);
-        return runs.start(
+        return runCommands.start(
                 contents,
                 request,
                 JobTypeRegistry.find(contents, schedule.type()),
@@ -215,12 +222,12 @@ final class JobScheduleCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return FIELDS.query(
+        return LIST_SCHEMA.query(
                 request,
-                jobStore.with(scheduler::all).stream()
+                jobStore.callLocked(scheduler::all).stream()
                         .filter(each ->
                                 request.caller().hasQueuePermission(Permission.READ, JobType.queue(each.type()))),
-                this::json);
+                this::toJson);
     }
 
     private ExtensionReply listNextTicks(ExtensionRequest request) {
@@ -229,7 +236,7 @@ final class JobScheduleCommands {
         }
         long now = store.nowMillis();
         JobSchedule schedule = request.has(SCHEDULE)
-                ? jobStore.with(contents -> findAuthorized(contents, request, SCHEDULE, Permission.READ))
+                ? jobStore.callLocked(contents -> findAuthorized(contents, request, SCHEDULE, Permission.READ))
                 : JobSchedule.of("", "", request.text(CRON), now);
         String zone = request.text(TIME_ZONE, schedule.timeZone());
         long from = request.time(FROM, Math.max(now, schedule.position().afterMs()));
@@ -254,7 +261,7 @@ final class JobScheduleCommands {
         return schedule.paused() ? 0 : schedule.position().nextMs();
     }
 
-    private ObjectNode json(JobSchedule schedule) {
+    private ObjectNode toJson(JobSchedule schedule) {
         return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                         .put("id", schedule.id())
                         .put("type", schedule.type())

@@ -88,8 +88,9 @@ final class JobScheduler {
     /** Publishes the due ticks, and returns the milliseconds until the next tick. */
     long publishDue() {
         long now = store.nowMillis();
-        List<JobSchedule> active =
-                jobStore.with(this::all).stream().filter(each -> !each.paused()).toList();
+        List<JobSchedule> active = jobStore.callLocked(this::all).stream()
+                .filter(each -> !each.paused())
+                .toList();
         errors.keySet().retainAll(active.stream().map(JobSchedule::id).collect(Collectors.toSet()));
         long next = CronExpression.NEVER;
         for (JobSchedule schedule : active) {
@@ -107,7 +108,7 @@ final class JobScheduler {
         try {
             boolean hasProjects =
                     !store.metadata().list(ProjectMetadataStore.PROJECTS).isEmpty();
-            long next = jobStore.with(contents -> find(contents, id)
+            long next = jobStore.callLocked(contents -> find(contents, id)
                     // Skip the built-in schedules while there are no projects or jobs. Storing a run would activate the
                     // extensions at every startup.
                     .filter(schedule -> !schedule.paused() && (hasProjects || !contents.isEmpty()))
@@ -128,7 +129,7 @@ final class JobScheduler {
     /** Publishes the schedule's due ticks, applying its policy for missed ticks. Returns the time of the next tick. */
     private long advance(JobStore.Contents contents, JobSchedule schedule) {
         JobType type = JobTypeRegistry.find(contents, schedule.type());
-        long capacity = Math.min(JobRunHistory.BATCH_MAX, runs.requireCapacity(contents, type));
+        long capacity = Math.min(JobRunHistory.BATCH_MAX, runs.ensureCapacity(contents, type));
         long now = store.nowMillis();
         CronExpression cron = schedule.cronExpression();
         JobSchedule.Position previousPosition = schedule.position();
@@ -154,7 +155,7 @@ final class JobScheduler {
         long handledUntilMillis = ticks.length == 0 ? skippedUntilMillis : ticks[ticks.length - 1];
         JobSchedule.Position position = new JobSchedule.Position(
                 handledUntilMillis,
-                cron.next(handledUntilMillis),
+                cron.nextTickAfter(handledUntilMillis),
                 ticks.length == 0 ? previousPosition.lastTickMs() : handledUntilMillis,
                 hasMissed ? skippedUntilMillis : previousPosition.lastMissedMs());
         runs.publish(contents, type, jobs, List.of(schedule.withPosition(position, /* isPaused= */ false)));

@@ -77,7 +77,7 @@ public final class JobService implements ExtensionService {
 
     /** The runs in the history that have this correlation id and that the caller may read, the oldest first. */
     public List<JobRun> correlated(String correlationId, ExtensionRequest.Caller caller) {
-        return jobStore.with(contents -> contents.list(JobRun.class)).stream()
+        return jobStore.callLocked(contents -> contents.list(JobRun.class)).stream()
                 .filter(run -> run.correlationId().equals(correlationId))
                 .filter(run -> caller.hasQueuePermission(Permission.READ, JobType.queue(run.type())))
                 .sorted(Comparator.comparingLong(JobRun::createdMs))
@@ -108,7 +108,7 @@ public final class JobService implements ExtensionService {
 
     private long pollQueues() {
         long start = System.nanoTime();
-        List<JobType> types = jobStore.with(contents -> contents.list(JobType.class));
+        List<JobType> types = jobStore.callLocked(contents -> contents.list(JobType.class));
         dispatcher.setTypes(types);
         RuntimeException failure = null;
         for (JobType each : types) {
@@ -116,7 +116,7 @@ public final class JobService implements ExtensionService {
                 continue;
             }
             try {
-                jobStore.use(contents -> contents.find(JobType.class, each.id())
+                jobStore.runLocked(contents -> contents.find(JobType.class, each.id())
                         .ifPresent(type -> runTracker.pollQueue(contents, type)));
             } catch (RuntimeException e) {
                 // One type must not hold up the others.

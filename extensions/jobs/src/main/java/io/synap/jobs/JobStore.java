@@ -38,16 +38,12 @@ import org.jspecify.annotations.Nullable;
  * Stores job types, schedules and runs in a compacted room, and caches them on the heap.
  *
  * <p>Each item is one event with the key {@code KIND/ID}. Callers access the cache, {@link Contents}, through
- * {@link #with} or {@link #use}. Both take the store's lock and first catch up with the room. Job results are not
- * cached, but read on demand.
+ * {@link #callLocked} or {@link #runLocked}. Both take the store's lock and first catch up with the room. Job results
+ * are not cached, but read on demand.
  *
- * <p>There are three ways to write an item:
- *
- * <ul>
- *   <li>{@code commit} stores items and publishes their queue messages in one transaction, and waits for the disk.
- *   <li>{@code update} stores one type or schedule without a transaction, and waits for the disk.
- *   <li>{@code record} stores run history without a transaction, and does not wait for the disk.
- * </ul>
+ * <p>There are three ways to write an item. {@code commit} stores items and publishes their queue messages in one
+ * transaction, and waits for the disk. {@code putDurably} stores one type or schedule without a transaction, and waits
+ * for the disk. {@code putHistory} stores run history without a transaction, and does not wait for the disk.
  *
  * <p>All three are fenced: the server refuses the write if another leader has written since the cache was refreshed. A
  * transaction watches the room's next offset; the other writes use explicit stream ids.
@@ -100,7 +96,7 @@ final class JobStore {
             "seen");
 
     /** A cached item with the offset of its event. The item is null for a job result or an unknown kind. */
-    private record Stored(long offset, @Nullable Item item) {}
+    private record CachedItem(long offset, @Nullable Item item) {}
 
     private final SynapClient durableClient;
     private final CompactedTable table;
@@ -112,13 +108,13 @@ final class JobStore {
     }
 
     /** Refreshes the cache and applies {@code action} to it, under the store's lock. */
-    synchronized <T> T with(Function<Contents, T> action) {
+    synchronized <T> T callLocked(Function<Contents, T> action) {
         contents.refresh();
         return action.apply(contents);
     }
 
-    void use(Consumer<Contents> action) {
-        var _ = with(current -> {
+    void runLocked(Consumer<Contents> action) {
+        var _ = callLocked(current -> {
             action.accept(current);
             return current;
         });
@@ -135,9 +131,9 @@ final class JobStore {
 
     /** The heap cache of the room. Guarded by the job store's lock. */
     final class Contents {
-        private final NavigableMap<String, Stored> items = new TreeMap<>();
+        private final NavigableMap<String, CachedItem> items = new TreeMap<>();
         /** The runs by type and group, ordered by their last change. */
-        private final Map<String, Map<String, JobRun>> groups = new HashMap<>();
+        private final Map<String, Map<String, JobRun>> runsByTypeAndGroup = new HashMap<>();
 
         /** The epoch of the room, which changes when the room is recreated, or 0 if the room does not exist. */
         private long epoch;
@@ -151,7 +147,7 @@ final class JobStore {
 
         <T extends Item> Optional<T> find(Class<T> kind, String id) {
             return Optional.ofNullable(items.get(key(kind, id)))
-                    .map(Stored::item)
+                    .map(CachedItem::item)
                     .map(kind::cast);
         }
 
@@ -163,10 +159,10 @@ final class JobStore {
 
         /** Returns a view, not a copy, of the type's runs in this group. */
         Collection<JobRun> runs(String type, Group group) {
-            return groups.getOrDefault(type + "/" + group, Map.of()).values();
+            return runsByTypeAndGroup.getOrDefault(type + "/" + group, Map.of()).values();
         }
 
-        Optional<JsonNode> result(String run) {
+        Optional<JsonNode> readResult(String run) {
             return Optional.ofNullable(items.get(key(Result.class, run)))
                     .map(stored -> SnakeCaseJson.readExactly(
                                     table.get(stored.offset()).value(), Result.class)
@@ -221,7 +217,7 @@ final class JobStore {
          * reflects. This avoids a transaction, which the server would refuse when memory is full. Stream ids fence the
          * write instead: they are refused if another leader has written.
          */
-        void record(List<? extends Item> changed) {
+        void putHistory(List<? extends Item> changed) {
             createRoomIfAbsent();
             table.putAfter(lastStreamId, changed.stream().map(JobStore::row).toList());
             refresh();
@@ -229,9 +225,9 @@ final class JobStore {
 
         /**
          * Stores a type or a schedule, even when memory is full, and waits until it is on disk. The write is fenced
-         * like {@link #record}.
+         * like {@link #putHistory}.
          */
-        void update(Item item) {
+        void putDurably(Item item) {
             createRoomIfAbsent();
             table.durable().putAfter(lastStreamId, List.of(row(item)));
             refresh();
@@ -246,7 +242,8 @@ final class JobStore {
         /** Updates a run in the cache only. Use this for state that can be derived again. */
         void updateCached(JobRun run) {
             String key = key(JobRun.class, run.id());
-            put(key, new Stored(Objects.requireNonNull(items.get(key)).offset(), run));
+            putInCache(
+                    key, new CachedItem(Objects.requireNonNull(items.get(key)).offset(), run));
         }
 
         /** Removes an item, and waits until the removal is on disk. */
@@ -279,17 +276,18 @@ final class JobStore {
                     });
         }
 
-        private void put(String key, Stored stored) {
+        private void putInCache(String key, CachedItem stored) {
             removeFromGroup(items.put(key, stored));
             if (stored.item() instanceof JobRun run) {
-                groups.computeIfAbsent(groupKey(run), _ -> new LinkedHashMap<>())
+                runsByTypeAndGroup
+                        .computeIfAbsent(groupKey(run), _ -> new LinkedHashMap<>())
                         .put(run.id(), run);
             }
         }
 
-        private void removeFromGroup(@Nullable Stored stored) {
+        private void removeFromGroup(@Nullable CachedItem stored) {
             if (stored != null && stored.item() instanceof JobRun run) {
-                groups.computeIfPresent(groupKey(run), (_, runs) -> {
+                runsByTypeAndGroup.computeIfPresent(groupKey(run), (_, runs) -> {
                     runs.remove(run.id());
                     return runs.isEmpty() ? null : runs;
                 });
@@ -308,29 +306,29 @@ final class JobStore {
             boolean exists = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> {
                 RoomInfo room = table.info();
                 if (room.epoch() == epoch && room.nextOffset() > nextOffset) {
-                    read(From.offset(Math.max(nextOffset, room.firstOffset())));
+                    loadIntoCache(From.offset(Math.max(nextOffset, room.firstOffset())));
                 }
                 if (room.epoch() != epoch || room.nextOffset() < nextOffset || room.length() != items.size()) {
-                    clear();
-                    read(From.first());
+                    clearCache();
+                    loadIntoCache(From.first());
                 }
                 epoch = room.epoch();
                 nextOffset = room.nextOffset();
                 lastStreamId = room.lastStreamId();
             });
             if (!exists) {
-                clear();
+                clearCache();
             }
         }
 
-        private void clear() {
+        private void clearCache() {
             items.clear();
-            groups.clear();
+            runsByTypeAndGroup.clear();
             epoch = 0;
             nextOffset = 0;
         }
 
-        private void read(From from) {
+        private void loadIntoCache(From from) {
             table.events(from).forEach(event -> {
                 Item item = KINDS.entrySet().stream()
                         .filter(kind ->
@@ -338,7 +336,7 @@ final class JobStore {
                         .findFirst()
                         .<Item>map(kind -> SnakeCaseJson.read(event.value(), kind.getKey()))
                         .orElse(null);
-                put(event.key().orElse(""), new Stored(event.offset(), item));
+                putInCache(event.key().orElse(""), new CachedItem(event.offset(), item));
             });
         }
     }

@@ -68,16 +68,18 @@ final class JobTypeCommands {
     }
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(JobTypeDescriptors.CREATE_TYPE, request -> jobStore.with(contents -> create(contents, request)));
+        handlers.add(
+                JobTypeDescriptors.CREATE_TYPE, request -> jobStore.callLocked(contents -> create(contents, request)));
         handlers.add(JobTypeDescriptors.LIST, this::list);
         handlers.add(
                 JobTypeDescriptors.GET_TYPE,
-                request -> ExtensionReply.of(toJson(jobStore.with(
+                request -> ExtensionReply.of(toJson(jobStore.callLocked(
                         contents -> JobTypeRegistry.findAuthorized(contents, request, Permission.READ)))));
-        handlers.add(JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.with(contents -> update(contents, request)));
+        handlers.add(
+                JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.callLocked(contents -> update(contents, request)));
         handlers.add(
                 JobTypeDescriptors.DELETE_TYPE,
-                request -> jobStore.with(contents ->
+                request -> jobStore.callLocked(contents ->
                         delete(contents, JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE))));
     }
 
@@ -122,7 +124,7 @@ final class JobTypeCommands {
         JobType type = new JobType(
                 before.id(),
                 before.handler(),
-                request.line(DESCRIPTION, before.description()),
+                request.singleLineText(DESCRIPTION, before.description()),
                 isWebhook ? WebhookClient.parseUrl(request.text(URL, before.url())) : "",
                 request.text(SECRET, before.secret()),
                 (int) request.integer(ATTEMPTS_MAX, before.attemptsMax()),
@@ -136,15 +138,15 @@ final class JobTypeCommands {
             webhooks.check(URI.create(type.url()));
         }
         // Configure the queue first: when memory is full, creating the queue of a new type is refused.
-        runs.configure(type);
-        contents.update(type);
+        runs.createOrConfigureQueue(type);
+        contents.putDurably(type);
         return type;
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         return FIELDS.query(
                 request,
-                jobStore.with(JobTypeRegistry::all).stream()
+                jobStore.callLocked(JobTypeRegistry::all).stream()
                         .filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue())),
                 this::toJson);
     }

@@ -56,7 +56,7 @@ public final class JobsExtension implements Extension {
                 context.get(JobCounters.class),
                 context.get(HttpAndMailTransport.class),
                 context.get(CompletionNotifier.class),
-                new JobService.Dependencies(context.get(RequestRollupJob.class), logs.projects()::removeIf),
+                new JobService.Dependencies(context.get(RequestRollupJob.class), logs.projects()::hardDeleteIf),
                 handlers);
     }
 }

@@ -102,7 +102,7 @@ final class MaintenanceJobs {
                 }
             }
         }
-        int runs = jobStore.with(contents -> {
+        int runs = jobStore.callLocked(contents -> {
             List<JobRun> old = contents.list(JobRun.class).stream()
                     .filter(run -> !run.isOpen() && run.state().endedMs() < now - historyMillis)
                     .toList();

@@ -93,7 +93,7 @@ class CronExpressionTest {
     void expressionsForImpossibleTimesNeverFire() {
         // The last two name only the hour that the clock skips.
         for (String cron : List.of("0 0 30 2 *", "0 0 31 4,6 *", "0 0 L-29 2 ?", "* 2 ? 3 SUNL", "* 2 25-31 3 */7")) {
-            assertThat(CronExpression.of(cron, "Europe/Berlin").next(millis("2027-01-01T00:00Z")))
+            assertThat(CronExpression.of(cron, "Europe/Berlin").nextTickAfter(millis("2027-01-01T00:00Z")))
                     .as(cron)
                     .isEqualTo(CronExpression.NEVER);
         }

@@ -30,7 +30,7 @@ class JobTypeTest {
         }
 
         @Override
-        public void completed(String type, boolean succeeded, Map<String, Object> data) {}
+        public void publishCompletion(String type, boolean succeeded, Map<String, Object> data) {}
     }
 
     @Test

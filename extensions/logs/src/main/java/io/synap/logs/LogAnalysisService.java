@@ -130,8 +130,8 @@ public final class LogAnalysisService implements ExtensionService {
         ShareLinkCommands shares = new ShareLinkCommands(store, exports, context.get(SharePasswordHasher.class));
         shares.register(handlers);
         projects = new LogProjectCommands(store, sources, files);
-        projects.onRemoval(knowledge::removeProject);
-        projects.onRemoval(shares::removeProject);
+        projects.addRemovalListener(knowledge::removeProject);
+        projects.addRemovalListener(shares::removeProject);
         projects.register(handlers);
         ingestCommands = new LogLineIngestCommands(store);
         ingestCommands.register(handlers);
@@ -178,7 +178,7 @@ public final class LogAnalysisService implements ExtensionService {
             quota.start();
         }
         analyses.start();
-        sources.start();
+        sources.startAll();
         index.start();
         benchmarks.start();
     }
@@ -187,7 +187,7 @@ public final class LogAnalysisService implements ExtensionService {
     public synchronized void stop() {
         benchmarks.stop();
         analyses.stop();
-        sources.stop();
+        sources.stopAll();
         if (quota != null) {
             quota.close();
             quota = null;

@@ -34,19 +34,19 @@ public enum CommandFamily {
     /** The server as a whole. */
     SERVER("server", "", PermissionDomain.ADMIN);
 
-    private final String group;
-    private final String category;
+    private final String docsGroup;
+    private final String aclCategory;
     private final PermissionDomain domain;
 
-    CommandFamily(String group, String category, PermissionDomain domain) {
-        this.group = group;
-        this.category = category;
+    CommandFamily(String docsGroup, String aclCategory, PermissionDomain domain) {
+        this.docsGroup = docsGroup;
+        this.aclCategory = aclCategory;
         this.domain = domain;
     }
 
     /** Its group in the reply to COMMAND DOCS. */
-    public String group() {
-        return group;
+    public String docsGroup() {
+        return docsGroup;
     }
 
     /** The kind of resources that its commands use. */
@@ -55,7 +55,7 @@ public enum CommandFamily {
     }
 
     /** Its category in access control lists; empty when it has none. */
-    public String category() {
-        return category;
+    public String aclCategory() {
+        return aclCategory;
     }
 }

@@ -35,7 +35,7 @@ public final class CommandGroup {
     }
 
     /** A view for commands of another family. */
-    public CommandGroup in(CommandFamily other) {
+    public CommandGroup withFamily(CommandFamily other) {
         return new CommandGroup(commands, other, defaults);
     }
 
@@ -44,43 +44,43 @@ public final class CommandGroup {
         return new CommandGroup(commands, family, defaults.andThen(extraDefaults));
     }
 
-    /** A view for commands that name a resource; see {@link CommandSpec#of}. */
-    public CommandGroup of(ResourceKind resource, Field... arguments) {
-        return withDefaults(command -> command.of(resource, arguments));
+    /** A view for commands that name a resource; see {@link CommandSpec#onResource}. */
+    public CommandGroup onResource(ResourceKind resource, Field... arguments) {
+        return withDefaults(command -> command.onResource(resource, arguments));
     }
 
     /** Declares a command that reads stored data. */
     public CommandSpec read(String name, String summary) {
-        return other(Permission.READ, name, summary).flagged(RedisCommandFlag.READONLY);
+        return declare(Permission.READ, name, summary).flagged(RedisCommandFlag.READONLY);
     }
 
     /** Declares a command that changes stored data. */
     public CommandSpec write(String name, String summary) {
-        return other(Permission.WRITE, name, summary).flagged(RedisCommandFlag.WRITE);
+        return declare(Permission.WRITE, name, summary).flagged(RedisCommandFlag.WRITE);
     }
 
     /** Declares a write that also reveals or copies stored data, and so needs both permissions. */
-    public CommandSpec modify(String name, String summary) {
+    public CommandSpec readWrite(String name, String summary) {
         return write(name, summary).needs(Permission.READ, Permission.WRITE);
     }
 
     /** Declares a write whose reply contains stored values, such as a pop. */
-    public CommandSpec take(String name, String summary) {
-        return modify(name, summary).with(CommandTrait.RETURNS_DATA);
+    public CommandSpec writeReturningData(String name, String summary) {
+        return readWrite(name, summary).with(CommandTrait.RETURNS_DATA);
     }
 
     /** Declares a command that creates, changes or removes a container, such as a queue. */
     public CommandSpec configure(String name, String summary) {
-        return other(Permission.CONFIGURE, name, summary).flagged(RedisCommandFlag.WRITE);
+        return declare(Permission.CONFIGURE, name, summary).flagged(RedisCommandFlag.WRITE);
     }
 
     /** Declares a command for administrators. */
     public CommandSpec admin(String name, String summary) {
-        return other(Permission.ADMIN, name, summary);
+        return declare(Permission.ADMIN, name, summary);
     }
 
-    /** Declares a command that does not access stored data. */
-    public CommandSpec other(Permission permission, String name, String summary) {
+    /** Declares a command without the READONLY or WRITE flag, such as one that does not access stored data. */
+    public CommandSpec declare(Permission permission, String name, String summary) {
         CommandSpec command = new CommandSpec(name, family, permission, summary);
         defaults.accept(command);
         commands.add(command);

@@ -45,10 +45,10 @@ public final class CommandRoute {
     private @Nullable FieldSchema response;
     private List<String> mediaTypes = List.of("application/json");
     private int status = 200;
-    private boolean hasAlias;
-    private boolean conditional;
+    private boolean hasPrefixAlias;
+    private boolean supportsPreconditions;
     private boolean mutating;
-    private boolean isPublic;
+    private boolean allowsCrossSite;
     private boolean superseded;
     private String listField = "";
     private ListOrder listOrder = ListOrder.INDEX;
@@ -59,7 +59,7 @@ public final class CommandRoute {
         this.body = body;
     }
 
-    private CommandRoute with(Consumer<CommandRoute> change) {
+    private CommandRoute copyWith(Consumer<CommandRoute> change) {
         CommandRoute copy = new CommandRoute(method, template, body);
         copy.dialect = dialect;
         copy.summary = summary;
@@ -68,10 +68,10 @@ public final class CommandRoute {
         copy.response = response;
         copy.mediaTypes = mediaTypes;
         copy.status = status;
-        copy.hasAlias = hasAlias;
-        copy.conditional = conditional;
+        copy.hasPrefixAlias = hasPrefixAlias;
+        copy.supportsPreconditions = supportsPreconditions;
         copy.mutating = mutating;
-        copy.isPublic = isPublic;
+        copy.allowsCrossSite = allowsCrossSite;
         copy.superseded = superseded;
         copy.listField = listField;
         copy.listOrder = listOrder;
@@ -99,25 +99,25 @@ public final class CommandRoute {
         return new CommandRoute("PATCH", template, Body.JSON);
     }
 
-    public CommandRoute about(String sentence) {
-        return with(route -> route.summary = sentence);
+    public CommandRoute withSummary(String sentence) {
+        return copyWith(route -> route.summary = sentence);
     }
 
-    public CommandRoute at(String otherTemplate) {
-        return with(route -> route.template = otherTemplate);
+    public CommandRoute withPath(String otherTemplate) {
+        return copyWith(route -> route.template = otherTemplate);
     }
 
-    public CommandRoute body(Body kind) {
-        return with(route -> route.body = kind);
+    public CommandRoute withBody(Body kind) {
+        return copyWith(route -> route.body = kind);
     }
 
     public CommandRoute inDialect(ApiDialect other) {
-        return with(route -> route.dialect = other);
+        return copyWith(route -> route.dialect = other);
     }
 
     /** Also serves the route below {@link #PREFIX}, unless a REST route has that path. */
     public CommandRoute withPrefixAlias() {
-        return with(route -> route.hasAlias = true);
+        return copyWith(route -> route.hasPrefixAlias = true);
     }
 
     /** Marks the route as part of the hivellm/synap-compatible API. */
@@ -130,7 +130,7 @@ public final class CommandRoute {
      * browser.
      */
     public CommandRoute superseded() {
-        return with(route -> route.superseded = true);
+        return copyWith(route -> route.superseded = true);
     }
 
     /**
@@ -138,58 +138,58 @@ public final class CommandRoute {
      * {@code limit}, {@code cursor}, {@code data} and {@code metadata}. If the route takes {@code offset} and
      * {@code count}, they select the page.
      */
-    public CommandRoute listing(String member) {
-        return listing(member, ListOrder.INDEX);
+    public CommandRoute paginating(String responseField) {
+        return paginating(responseField, ListOrder.INDEX);
     }
 
-    /** Like {@link #listing(String)}, with pages in this order. */
-    public CommandRoute listing(String member, ListOrder order) {
-        return with(route -> {
-            route.listField = member;
+    /** Like {@link #paginating(String)}, with pages in this order. */
+    public CommandRoute paginating(String responseField, ListOrder order) {
+        return copyWith(route -> {
+            route.listField = responseField;
             route.listOrder = order;
         });
     }
 
     /** Declares the query parameters. */
     public CommandRoute query(FieldSchemaPart... fields) {
-        return with(route -> route.query = FieldSchema.of(fields));
+        return copyWith(route -> route.query = FieldSchema.of(fields));
     }
 
     /** Declares the fields of the JSON request body. */
     public CommandRoute requestBody(FieldSchemaPart... fields) {
-        return with(route -> route.request = FieldSchema.of(fields));
+        return copyWith(route -> route.request = FieldSchema.of(fields));
     }
 
     /** Declares the fields of the JSON response. */
     public CommandRoute returns(FieldSchemaPart... fields) {
-        return with(route -> route.response = FieldSchema.of(fields));
+        return copyWith(route -> route.response = FieldSchema.of(fields));
     }
 
     /** Declares the media types of a response that is not always JSON. The first is the default. */
     public CommandRoute produces(String... types) {
-        return with(route -> route.mediaTypes = List.of(types));
+        return copyWith(route -> route.mediaTypes = List.of(types));
     }
 
     /** The status of a success, unless the handler sets another. With 204 the result is not sent. */
-    public CommandRoute status(int code) {
-        return with(route -> route.status = code);
+    public CommandRoute withStatus(int code) {
+        return copyWith(route -> route.status = code);
     }
 
     /** Declares support for If-Match and If-None-Match. Other routes refuse writes with these headers. */
     public CommandRoute withPreconditions() {
-        return with(route -> route.conditional = true);
+        return copyWith(route -> route.supportsPreconditions = true);
     }
 
     /**
      * Marks a GET route that changes data, so that neither an image on a web page nor a HEAD request can trigger it.
      */
     public CommandRoute mutating() {
-        return with(route -> route.mutating = true);
+        return copyWith(route -> route.mutating = true);
     }
 
     /** Allows links and forms of any site to reach the route. Such requests may have undeclared query parameters. */
     public CommandRoute allowCrossSite() {
-        return with(route -> route.isPublic = true);
+        return copyWith(route -> route.allowsCrossSite = true);
     }
 
     public String method() {
@@ -216,16 +216,16 @@ public final class CommandRoute {
         return status;
     }
 
-    public boolean hasAlias() {
-        return hasAlias;
+    public boolean hasPrefixAlias() {
+        return hasPrefixAlias;
     }
 
-    public boolean conditional() {
-        return conditional;
+    public boolean supportsPreconditions() {
+        return supportsPreconditions;
     }
 
-    public boolean isPublic() {
-        return isPublic;
+    public boolean allowsCrossSite() {
+        return allowsCrossSite;
     }
 
     /** Whether the route is part of the canonical API, whose paths all start with {@link #PREFIX}. */
@@ -238,7 +238,7 @@ public final class CommandRoute {
         return dialect == ApiDialect.REST || !superseded;
     }
 
-    /** Returns the response field that {@link #listing} names, or an empty string. */
+    /** Returns the response field that {@link #paginating} names, or an empty string. */
     public String listField() {
         return listField;
     }
@@ -253,7 +253,7 @@ public final class CommandRoute {
     }
 
     /** The names of the path's variables, in their order. */
-    public List<String> variables() {
+    public List<String> pathVariableNames() {
         return Stream.of(template.split("/", -1))
                 .filter(segment -> segment.startsWith("{"))
                 .map(segment -> segment.substring(1, segment.length() - 1))
@@ -271,16 +271,16 @@ public final class CommandRoute {
     public FieldSchema queryOf(CommandSpec command) {
         FieldSchema fields = query;
         if (fields == null) {
-            fields = body == Body.NONE || body.isOpaque() ? command.arguments(template) : FieldSchema.NONE;
+            fields = body == Body.NONE || body.isOpaque() ? command.argumentsNotInPath(template) : FieldSchema.NONE;
         }
-        return isPublic || body.isOpaque() ? fields.allowingUndeclared() : fields;
+        return allowsCrossSite || body.isOpaque() ? fields.allowingUndeclared() : fields;
     }
 
     public FieldSchema requestOf(CommandSpec command) {
         if (request != null) {
             return request;
         }
-        return body == Body.JSON ? command.arguments(template) : FieldSchema.NONE;
+        return body == Body.JSON ? command.argumentsNotInPath(template) : FieldSchema.NONE;
     }
 
     public FieldSchema responseOf(CommandSpec command) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandSpec {
     /** An argument that holds the name of a resource. */
-    public record Name(ResourceKind resource, Field field) {
+    public record ResourceArgument(ResourceKind resource, Field field) {
         public String argument() {
             return field.name();
         }
@@ -37,18 +37,18 @@ public final class CommandSpec {
     private final CommandFamily family;
     private final Permission permission;
     private final String summary;
-    private boolean named = true;
+    private boolean callableByName = true;
     private String redisName = "";
     private int arity;
     private KeySpec keys = KeySpec.NONE;
     private Set<RedisCommandFlag> flags = EnumSet.noneOf(RedisCommandFlag.class);
-    private List<Name> names = List.of();
+    private List<ResourceArgument> resourceArguments = List.of();
     private FieldSchema argumentSchema = FieldSchema.NONE;
     private FieldSchema resultSchema = FieldSchema.NONE;
     private FieldSchema pathVariables = FieldSchema.NONE;
     private List<CommandRoute> routes = List.of();
     private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
-    private RetrySafety retry;
+    private RetrySafety retrySafety;
     private String metricLabel;
     private List<Permission> requiredPermissions;
     private PermissionDomain domain;
@@ -60,7 +60,7 @@ public final class CommandSpec {
         this.family = family;
         this.permission = permission;
         this.summary = summary;
-        this.retry = permission == Permission.READ ? RetrySafety.FREELY : RetrySafety.NEVER;
+        this.retrySafety = permission == Permission.READ ? RetrySafety.FREELY : RetrySafety.NEVER;
         this.metricLabel = name.substring(name.indexOf('.') + 1);
         this.requiredPermissions = List.of(permission);
         this.domain = family.domain();
@@ -84,17 +84,17 @@ public final class CommandSpec {
     public CommandSpec renamed(String otherName) {
         CommandSpec copy = new CommandSpec(otherName, family, permission, summary);
         copy.flags = flags;
-        copy.named = named;
+        copy.callableByName = callableByName;
         copy.redisName = redisName;
         copy.arity = arity;
         copy.keys = keys;
-        copy.names = names;
+        copy.resourceArguments = resourceArguments;
         copy.argumentSchema = argumentSchema;
         copy.resultSchema = resultSchema;
         copy.pathVariables = pathVariables;
         copy.routes = routes;
         copy.traits = traits;
-        copy.retry = retry;
+        copy.retrySafety = retrySafety;
         copy.metricLabel = metricLabel;
         copy.requiredPermissions = requiredPermissions;
         copy.domain = domain;
@@ -120,12 +120,12 @@ public final class CommandSpec {
 
     /** Like {@link #redis}, for a command that clients cannot call by its {@code family.verb} name. */
     public CommandSpec redisOnly(String upperName, int count, KeySpec keySpec, RedisCommandFlag... more) {
-        return redis(upperName, count, keySpec, more).unnamed();
+        return redis(upperName, count, keySpec, more).notCallableByName();
     }
 
     /** Uses the arguments, result and metric label of another command. */
     public CommandSpec variantOf(CommandSpec other) {
-        return takes(other.argumentSchema).returns(other.resultSchema).countedAs(other.metricLabel);
+        return takes(other.argumentSchema).returns(other.resultSchema).withMetricLabel(other.metricLabel);
     }
 
     /** Adds flags to a command that the Redis protocol does not have. */
@@ -136,13 +136,13 @@ public final class CommandSpec {
     }
 
     /** Prevents calls by the {@code family.verb} name, so that only RESP or HTTP routes reach the command. */
-    public CommandSpec unnamed() {
-        return edit(spec -> spec.named = false);
+    public CommandSpec notCallableByName() {
+        return edit(spec -> spec.callableByName = false);
     }
 
     /** Allows calls by the {@code family.verb} name. */
-    public CommandSpec named() {
-        return edit(spec -> spec.named = true);
+    public CommandSpec callableByName() {
+        return edit(spec -> spec.callableByName = true);
     }
 
     public CommandSpec with(CommandTrait first, CommandTrait... more) {
@@ -169,7 +169,7 @@ public final class CommandSpec {
     }
 
     /** Adds an HTTP route. */
-    public CommandSpec at(CommandRoute route) {
+    public CommandSpec route(CommandRoute route) {
         List<CommandRoute> all = new ArrayList<>(routes);
         all.add(route);
         return edit(spec -> spec.routes = List.copyOf(all));
@@ -181,16 +181,16 @@ public final class CommandSpec {
     }
 
     /** Declares arguments that name resources, on which the client needs the command's permissions. */
-    public CommandSpec of(ResourceKind resource, Field... arguments) {
-        List<Name> all = new ArrayList<>(names);
+    public CommandSpec onResource(ResourceKind resource, Field... arguments) {
+        List<ResourceArgument> all = new ArrayList<>(resourceArguments);
         for (Field argument : arguments) {
-            all.add(new Name(resource, argument));
+            all.add(new ResourceArgument(resource, argument));
         }
-        return edit(spec -> spec.names = List.copyOf(all));
+        return edit(spec -> spec.resourceArguments = List.copyOf(all));
     }
 
-    public CommandSpec retried(RetrySafety safety) {
-        return edit(spec -> spec.retry = safety);
+    public CommandSpec withRetrySafety(RetrySafety safety) {
+        return edit(spec -> spec.retrySafety = safety);
     }
 
     /** Requires these permissions instead of {@link #permission}, for example both READ and WRITE. */
@@ -214,7 +214,7 @@ public final class CommandSpec {
     }
 
     /** Sets the metric label. Commands share labels to keep their cardinality low. */
-    public CommandSpec countedAs(String operation) {
+    public CommandSpec withMetricLabel(String operation) {
         return edit(spec -> spec.metricLabel = operation);
     }
 
@@ -224,8 +224,8 @@ public final class CommandSpec {
     }
 
     /** Whether a client can call it by {@link #name}. */
-    public boolean isNamed() {
-        return named;
+    public boolean isCallableByName() {
+        return callableByName;
     }
 
     /** Its name in the Redis protocol, in upper case; empty when it has none there. */
@@ -247,7 +247,7 @@ public final class CommandSpec {
     }
 
     /** The permissions that a client needs on each name in the arguments. */
-    public List<Permission> needs() {
+    public List<Permission> requiredPermissions() {
         return requiredPermissions;
     }
 
@@ -264,7 +264,7 @@ public final class CommandSpec {
             return declared;
         }
         boolean accessesData = has(RedisCommandFlag.READONLY) || has(RedisCommandFlag.WRITE);
-        boolean mayTouchAllResources = names.isEmpty() && !keys.hasKeys() && !has(RedisCommandFlag.FAST);
+        boolean mayTouchAllResources = resourceArguments.isEmpty() && !keys.hasKeys() && !has(RedisCommandFlag.FAST);
         return mayTouchAllResources && (accessesData || permission == Permission.ADMIN)
                 ? RateLimitClass.EXPENSIVE
                 : RateLimitClass.GENERAL;
@@ -289,10 +289,10 @@ public final class CommandSpec {
      * Whether the command is a blocking read that delivers queue messages or consumer group events. Commands like
      * XCLAIM do not count.
      */
-    public boolean receives() {
+    public boolean isBlockingConsume() {
         return writes()
                 && returnsData()
-                && waits()
+                && mayBlock()
                 && (family == CommandFamily.QUEUE || family == CommandFamily.STREAM);
     }
 
@@ -354,17 +354,19 @@ public final class CommandSpec {
      * Returns the arguments that are not variables of this path. A variable such as {@code {partition}} also matches
      * the argument {@code partition_id}.
      */
-    public FieldSchema arguments(String path) {
-        FieldSchema all = names.isEmpty()
+    public FieldSchema argumentsNotInPath(String path) {
+        FieldSchema all = resourceArguments.isEmpty()
                 ? argumentSchema
-                : FieldSchema.of(names.stream().map(Name::field).toArray(Field[]::new))
+                : FieldSchema.of(resourceArguments.stream()
+                                .map(ResourceArgument::field)
+                                .toArray(Field[]::new))
                         .and(argumentSchema);
         return all.without(field -> isPathVariable(path, field));
     }
 
     /** The field that describes a variable of its paths; null if there is none. */
     public @Nullable Field pathVariable(String variable) {
-        return pathVariables.and(arguments("")).fields().stream()
+        return pathVariables.and(argumentsNotInPath("")).fields().stream()
                 .filter(field -> isPathVariable("{" + variable + "}", field))
                 .findFirst()
                 .orElse(null);
@@ -376,11 +378,11 @@ public final class CommandSpec {
     }
 
     /** Returns the arguments that name resources. */
-    public List<Name> names() {
-        return names;
+    public List<ResourceArgument> resourceArguments() {
+        return resourceArguments;
     }
 
-    /** Returns the fields of the JSON payload other than {@link #names}. */
+    /** Returns the fields of the JSON payload other than {@link #resourceArguments}. */
     public FieldSchema argumentSchema() {
         return argumentSchema;
     }
@@ -391,16 +393,16 @@ public final class CommandSpec {
     }
 
     /** Whether it can wait for a message, an event or long work. */
-    public boolean waits() {
+    public boolean mayBlock() {
         return has(CommandTrait.WAITS);
     }
 
-    public RetrySafety retry() {
-        return retry;
+    public RetrySafety retrySafety() {
+        return retrySafety;
     }
 
     /** The value of the label {@code operation} in its metrics. */
-    public String label() {
+    public String metricLabel() {
         return metricLabel;
     }
 
@@ -413,7 +415,7 @@ public final class CommandSpec {
      * Returns the index of the RESP argument with the queue or room name that metrics are kept by, or 0 if it has no
      * fixed position.
      */
-    public int metricNameIndex() {
+    public int metricResourceArgumentIndex() {
         return family == CommandFamily.QUEUE || family == CommandFamily.STREAM ? keys.first() : 0;
     }
 

@@ -13,7 +13,7 @@ public final class CommonCommandFields {
     public static final Field MESSAGE = string("message", "What has happened, as a sentence.");
     public static final Field CREATED = flag("created", "Whether it did not exist before.");
     public static final Field CREATED_AT =
-            integer("created_at", "The time of its creation.").canonically("created_ms");
+            integer("created_at", "The time of its creation.").withCanonicalName("created_ms");
     public static final Field DELETED = flag("deleted", "Whether it was deleted.");
     public static final Field ENCODING =
             string("encoding", "Present if the bytes are given as base64.").oneOf("base64");

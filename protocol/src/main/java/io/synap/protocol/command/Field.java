@@ -49,7 +49,7 @@ public record Field(String name, JsonType type, String description, boolean requ
      * proves that the server enforces the limits.
      */
     public Field range(long min, long max) {
-        return as(new JsonType.Range(type.kind(), min, max));
+        return withType(new JsonType.Range(type.kind(), min, max));
     }
 
     /** The limits of a time in milliseconds. */
@@ -62,15 +62,15 @@ public record Field(String name, JsonType type, String description, boolean requ
     }
 
     public Field oneOf(String... values) {
-        return as(JsonType.choice(values));
+        return withType(JsonType.choice(values));
     }
 
     public Field orNull() {
-        return as(JsonType.anyOf(type, JsonType.NULL));
+        return withType(JsonType.anyOf(type, JsonType.NULL));
     }
 
     /** Returns a copy with another type. */
-    public Field as(JsonType other) {
+    public Field withType(JsonType other) {
         return new Field(name, other, description, required, spelling);
     }
 
@@ -94,36 +94,36 @@ public record Field(String name, JsonType type, String description, boolean requ
     }
 
     /** Gives the field another name in the canonical HTTP API, with the same value. */
-    public Field canonically(String canonicalName) {
-        return canonically(canonicalName, Spelling.Format.SAME);
+    public Field withCanonicalName(String canonicalName) {
+        return withCanonicalName(canonicalName, Spelling.Format.SAME);
     }
 
     /**
      * Gives the field another name in the canonical HTTP API, where its value is in milliseconds instead of the
      * declared format.
      */
-    public Field canonically(String canonicalName, Spelling.Format declared) {
-        return canonically(canonicalName, declared, "");
+    public Field withCanonicalName(String canonicalName, Spelling.Format declaredFormat) {
+        return withCanonicalName(canonicalName, declaredFormat, "");
     }
 
-    public Field canonically(String canonicalName, Spelling.Format declared, String canonicalDescription) {
+    public Field withCanonicalName(String canonicalName, Spelling.Format declaredFormat, String canonicalDescription) {
         return new Field(
                 name,
                 type,
                 description,
                 required,
-                new Spelling.Translated(canonicalName, declared, canonicalDescription));
+                new Spelling.Translated(canonicalName, declaredFormat, canonicalDescription));
     }
 
     /** Returns the field as it appears in the canonical HTTP API, or null if it is superseded. */
-    public @Nullable Field canonical() {
+    public @Nullable Field toCanonicalField() {
         if (!(spelling instanceof Spelling.Translated translated)) {
             return spelling == Spelling.Plain.CANONICAL ? this : null;
         }
         Field renamed = named(translated.name());
         if (translated.declared() != Spelling.Format.SAME) {
             boolean isFraction = translated.declared() == Spelling.Format.MICROSECONDS || type.equals(JsonType.NUMBER);
-            renamed = renamed.as(isFraction ? JsonType.NUMBER : JsonType.INTEGER);
+            renamed = renamed.withType(isFraction ? JsonType.NUMBER : JsonType.INTEGER);
             if (type instanceof JsonType.AnyOf any && any.alternatives().contains(JsonType.NULL)) {
                 renamed = renamed.orNull();
             }
@@ -132,7 +132,7 @@ public record Field(String name, JsonType type, String description, boolean requ
     }
 
     /** Whether a number, or the length of a string, is within its limits. */
-    public boolean allows(long value) {
+    public boolean isInRange(long value) {
         return value >= min() && value <= max();
     }
 

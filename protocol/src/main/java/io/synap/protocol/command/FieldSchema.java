@@ -25,12 +25,12 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     private final List<Field> fields;
     private final Undeclared undeclared;
     private final String typeName;
-    private final @Nullable Field value;
+    private final @Nullable Field singleValue;
 
     /** The field names. Computed lazily, because most of the thousands of schemas never need them. */
     private volatile @Nullable Set<String> names;
 
-    private FieldSchema(List<Field> declared, Undeclared undeclared, String typeName, @Nullable Field value) {
+    private FieldSchema(List<Field> declared, Undeclared undeclared, String typeName, @Nullable Field singleValue) {
         Map<String, Field> byName = new LinkedHashMap<>();
         for (Field field : declared) {
             byName.putIfAbsent(field.name(), field);
@@ -38,7 +38,7 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
         this.fields = List.copyOf(byName.values());
         this.undeclared = undeclared;
         this.typeName = typeName;
-        this.value = value;
+        this.singleValue = singleValue;
     }
 
     /** Combines the fields of all parts. If a name occurs twice, the first field wins. */
@@ -81,7 +81,7 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     /** Returns a copy in which only these fields stay required. */
-    public FieldSchema requiring(Field... required) {
+    public FieldSchema requiringOnly(Field... required) {
         return map(field -> List.of(required).contains(field) ? field : field.optional());
     }
 
@@ -91,9 +91,9 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     public FieldSchema without(Predicate<Field> removed) {
-        List<Field> kept = new ArrayList<>(fields);
-        kept.removeIf(removed);
-        return new FieldSchema(kept, undeclared, "", value);
+        List<Field> remainingFields = new ArrayList<>(fields);
+        remainingFields.removeIf(removed);
+        return new FieldSchema(remainingFields, undeclared, "", singleValue);
     }
 
     /**
@@ -101,12 +101,12 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
      * {@link JsonType#ANY} are the filters.
      */
     public FieldSchema withFilters() {
-        return new FieldSchema(fields, Undeclared.FILTERS, typeName, value);
+        return new FieldSchema(fields, Undeclared.FILTERS, typeName, singleValue);
     }
 
     /** Returns a copy that accepts any undeclared name. */
     public FieldSchema allowingUndeclared() {
-        return new FieldSchema(fields, Undeclared.ALL, typeName, value);
+        return new FieldSchema(fields, Undeclared.ALL, typeName, singleValue);
     }
 
     public boolean isEmpty() {
@@ -149,8 +149,8 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     /** Returns the single value of a schema from {@link #ofValue}, otherwise null. */
-    public @Nullable Field value() {
-        return value;
+    public @Nullable Field singleValue() {
+        return singleValue;
     }
 
     @Override

@@ -24,23 +24,20 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
             new KeySpec(/* first= */ 0, /* last= */ 0, /* step= */ 0, "STREAMS", /* countAt= */ 0, /* optionsAt= */ 0);
 
     /** Key-value pairs, whose number is the first argument. */
-    public static final KeySpec COUNTED_PAIRS = range(0, 0, 2).counted(1);
+    public static final KeySpec COUNTED_PAIRS = range(0, 0, 2).withNumKeysAt(1);
 
     public static KeySpec range(int first, int last, int step) {
         return new KeySpec(first, last, step, "", 0, 0);
     }
 
-    /**
-     * Adds the keys that follow a numkeys argument at this index: {@code NONE.counted(2)} for EVAL,
-     * {@code ONE.counted(2)} for ZUNIONSTORE.
-     */
-    public KeySpec counted(int argument) {
-        return new KeySpec(first, last, step, keyword, argument, optionsAt);
+    /** Adds the keys that follow a numkeys argument at this index, for example 2 for EVAL and ZUNIONSTORE. */
+    public KeySpec withNumKeysAt(int argumentIndex) {
+        return new KeySpec(first, last, step, keyword, argumentIndex, optionsAt);
     }
 
-    /** Adds a destination key among the options that start at this index: {@code ONE.storing(2)} for SORT. */
-    public KeySpec storing(int argument) {
-        return new KeySpec(first, last, step, keyword, countAt, argument);
+    /** Adds a destination key among the options that start at this index, for example 2 for SORT. */
+    public KeySpec withStoreOptionFrom(int argumentIndex) {
+        return new KeySpec(first, last, step, keyword, countAt, argumentIndex);
     }
 
     /** The distance between the keys that {@link #countAt} counts. */
@@ -49,21 +46,21 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
     }
 
     public boolean hasKeys() {
-        return first > 0 || isMovable();
+        return first > 0 || hasMovableKeys();
     }
 
     /** Whether there is at most one key, whatever the arguments are. */
-    public boolean isAtMostOne() {
-        return first == last && !isMovable();
+    public boolean hasAtMostOneKey() {
+        return first == last && !hasMovableKeys();
     }
 
     /** Whether the keys follow a keyword. */
-    public boolean isByKeyword() {
+    public boolean keysFollowKeyword() {
         return !keyword.isEmpty();
     }
 
     /** Whether the positions of keys depend on other arguments. */
-    public boolean isMovable() {
-        return isByKeyword() || countAt > 0 || optionsAt > 0;
+    public boolean hasMovableKeys() {
+        return keysFollowKeyword() || countAt > 0 || optionsAt > 0;
     }
 }

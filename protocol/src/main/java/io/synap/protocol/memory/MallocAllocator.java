@@ -26,7 +26,7 @@ public final class MallocAllocator {
         } catch (Throwable e) {
             throw new AssertionError(e);
         }
-        return checked(address, bytes);
+        return requireAllocated(address, bytes);
     }
 
     /** Changes the size of a block, or makes one for the address 0. A large block is not copied. Added bytes are not zeroed. */
@@ -37,10 +37,10 @@ public final class MallocAllocator {
         } catch (Throwable e) {
             throw new AssertionError(e);
         }
-        return checked(address, bytes);
+        return requireAllocated(address, bytes);
     }
 
-    private static long checked(long address, long bytes) {
+    private static long requireAllocated(long address, long bytes) {
         if (address == 0) {
             throw new OutOfMemoryError("no native memory left for " + bytes + " bytes");
         }

@@ -19,13 +19,13 @@ final class MemoryAccessHandles {
     static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
     /** The architectures that are little-endian and allow unaligned access. */
-    private static final Set<String> PROCESSORS = Set.of("amd64", "x86_64", "aarch64");
+    private static final Set<String> SUPPORTED_ARCHITECTURES = Set.of("amd64", "x86_64", "aarch64");
 
     private final @Nullable Object unsafe;
 
     MemoryAccessHandles(boolean usesUnsafe) {
         try {
-            unsafe = usesUnsafe ? unsafe() : null;
+            unsafe = usesUnsafe ? loadUnsafe() : null;
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("sun.misc.Unsafe is missing", e);
         }
@@ -33,11 +33,11 @@ final class MemoryAccessHandles {
 
     static boolean isUnsafeAllowed() {
         return "allow".equals(System.getProperty("sun.misc.unsafe.memory.access"))
-                && PROCESSORS.contains(System.getProperty("os.arch"))
+                && SUPPORTED_ARCHITECTURES.contains(System.getProperty("os.arch"))
                 && ModuleLayer.boot().findModule("jdk.unsupported").isPresent();
     }
 
-    private static Object unsafe() throws ReflectiveOperationException {
+    private static Object loadUnsafe() throws ReflectiveOperationException {
         Field instance = Class.forName("sun.misc.Unsafe").getDeclaredField("theUnsafe");
         instance.setAccessible(true);
         return instance.get(null);
@@ -47,27 +47,27 @@ final class MemoryAccessHandles {
     MethodHandle getter(String name, ValueLayout layout) {
         return unsafe == null
                 ? layout.varHandle().toMethodHandle(VarHandle.AccessMode.GET).bindTo(ALL)
-                : bound(unsafe, name, MethodType.methodType(layout.carrier(), long.class));
+                : bindMethod(unsafe, name, MethodType.methodType(layout.carrier(), long.class));
     }
 
     /** Returns a handle that takes an address and the value to write. */
     MethodHandle setter(String name, ValueLayout layout) {
         return unsafe == null
                 ? layout.varHandle().toMethodHandle(VarHandle.AccessMode.SET).bindTo(ALL)
-                : bound(unsafe, name, MethodType.methodType(void.class, long.class, layout.carrier()));
+                : bindMethod(unsafe, name, MethodType.methodType(void.class, long.class, layout.carrier()));
     }
 
     /** Returns a handle that takes the source address, the target address and the length. */
     MethodHandle copier() {
         MethodType type = MethodType.methodType(void.class, long.class, long.class, long.class);
-        return unsafe == null ? bound(this, "copy", type) : bound(unsafe, "copyMemory", type);
+        return unsafe == null ? bindMethod(this, "copy", type) : bindMethod(unsafe, "copyMemory", type);
     }
 
     void copy(long source, long target, long length) {
         MemorySegment.copy(ALL, source, ALL, target, length);
     }
 
-    private static MethodHandle bound(Object receiver, String name, MethodType type) {
+    private static MethodHandle bindMethod(Object receiver, String name, MethodType type) {
         try {
             return MethodHandles.lookup().bind(receiver, name, type);
         } catch (ReflectiveOperationException e) {

@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A growable piece of native memory for temporary data. Confined to its owner. Growing moves the content, so read the
- * address again after every {@link #ensure}. The memory is freed when the buffer is collected or shrinks.
+ * address again after every {@link #ensureCapacity}. The memory is freed when the buffer is collected or shrinks.
  */
 public final class NativeBuffer {
     private static final int BYTES_MIN = 256;
     /** Whether growth counts against the JVM's direct memory limit; see {@link #uncounted}. */
-    private final boolean isCounted;
+    private final boolean countsAsDirectMemory;
 
     private MemorySegment segment;
 
@@ -27,12 +27,12 @@ public final class NativeBuffer {
     }
 
     public NativeBuffer(int initialBytes) {
-        this(initialBytes, /* isCounted= */ true);
+        this(initialBytes, /* countsAsDirectMemory= */ true);
     }
 
-    private NativeBuffer(int initialBytes, boolean isCounted) {
-        this.isCounted = isCounted;
-        segment = allocate(Math.max(BYTES_MIN, initialBytes));
+    private NativeBuffer(int initialBytes, boolean countsAsDirectMemory) {
+        this.countsAsDirectMemory = countsAsDirectMemory;
+        segment = switchToNewSegment(Math.max(BYTES_MIN, initialBytes));
     }
 
     /**
@@ -40,7 +40,7 @@ public final class NativeBuffer {
      * it, and shrink it after use.
      */
     public static NativeBuffer uncounted(int initialBytes) {
-        return new NativeBuffer(initialBytes, /* isCounted= */ false);
+        return new NativeBuffer(initialBytes, /* countsAsDirectMemory= */ false);
     }
 
     public long address() {
@@ -51,40 +51,43 @@ public final class NativeBuffer {
         return capacity;
     }
 
-    /** Grows to at least that many bytes, keeps the first {@code keep}, and returns the address. */
-    public long ensure(long bytes, long keep) {
+    /**
+     * Grows to at least {@code bytes}, preserves the first {@code preservedBytes} of the content, and returns the
+     * address.
+     */
+    public long ensureCapacity(long bytes, long preservedBytes) {
         if (bytes > capacity) {
-            grow(bytes, keep);
+            grow(bytes, preservedBytes);
         }
         return address;
     }
 
     /** Frees the memory if a large request made the buffer larger than this. */
-    public void shrinkTo(int bytes) {
+    public void releaseIfLargerThan(int bytes) {
         if (capacity <= bytes) {
             return;
         }
-        if (isCounted) {
-            segment = allocate(Math.max(BYTES_MIN, bytes));
+        if (countsAsDirectMemory) {
+            segment = switchToNewSegment(Math.max(BYTES_MIN, bytes));
         } else {
-            switchTo(segment.address(), segment.byteSize(), null);
+            switchToBlock(segment.address(), segment.byteSize(), null);
         }
     }
 
-    private void grow(long bytes, long keep) {
+    private void grow(long bytes, long preservedBytes) {
         long size = Math.max(bytes, capacity * 2);
-        if (isCounted) {
-            MemorySegment larger = allocate(size);
-            MemorySegment.copy(segment, 0, larger, 0, keep);
+        if (countsAsDirectMemory) {
+            MemorySegment larger = switchToNewSegment(size);
+            MemorySegment.copy(segment, 0, larger, 0, preservedBytes);
             segment = larger;
         } else {
             long larger = MallocAllocator.resize(0, size);
-            RawMemory.copy(address, larger, keep);
-            switchTo(larger, size, CleanerHolder.CLEANER.register(this, () -> MallocAllocator.free(larger)));
+            RawMemory.copy(address, larger, preservedBytes);
+            switchToBlock(larger, size, CleanerHolder.CLEANER.register(this, () -> MallocAllocator.free(larger)));
         }
     }
 
-    private void switchTo(long block, long bytes, Cleaner.@Nullable Cleanable cleanup) {
+    private void switchToBlock(long block, long bytes, Cleaner.@Nullable Cleanable cleanup) {
         if (mallocCleanup != null) {
             mallocCleanup.clean();
         }
@@ -93,7 +96,7 @@ public final class NativeBuffer {
         capacity = bytes;
     }
 
-    private MemorySegment allocate(long bytes) {
+    private MemorySegment switchToNewSegment(long bytes) {
         MemorySegment allocated = Arena.ofAuto().allocate(bytes, 8);
         address = allocated.address();
         capacity = bytes;

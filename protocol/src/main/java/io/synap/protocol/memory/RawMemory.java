@@ -81,7 +81,7 @@ public final class RawMemory {
      * Reads up to eight bytes as a little-endian number. Two overlapping reads cover the range without touching memory
      * outside it.
      */
-    public static long getBytes(long address, int length) {
+    public static long getPartialLong(long address, int length) {
         if (length >= 4) {
             return Integer.toUnsignedLong(getInt(address))
                     | Integer.toUnsignedLong(getInt(address + length - 4)) << (8 * (length - 4));
@@ -135,7 +135,7 @@ public final class RawMemory {
     }
 
     /** Adds atomically and returns the sum. The address must be a multiple of eight. */
-    public static long addLong(long address, long delta) {
+    public static long addAndGetLong(long address, long delta) {
         return (long) ORDERED_LONG.getAndAdd(ALL, address, delta) + delta;
     }
 
@@ -161,11 +161,11 @@ public final class RawMemory {
         } else if (length == 1) {
             putByte(target, getByte(source));
         } else if (length != 0) {
-            copyAny(source, target, length);
+            bulkCopy(source, target, length);
         }
     }
 
-    private static void copyAny(long source, long target, long length) {
+    private static void bulkCopy(long source, long target, long length) {
         try {
             COPY.invokeExact(source, target, length);
         } catch (Throwable e) {
@@ -192,7 +192,7 @@ public final class RawMemory {
     }
 
     /** Whether the native memory contains exactly these bytes. */
-    public static boolean same(long address, int length, byte[] bytes) {
+    public static boolean contentEquals(long address, int length, byte[] bytes) {
         if (length != bytes.length) {
             return false;
         }
@@ -211,9 +211,9 @@ public final class RawMemory {
     }
 
     /** Whether two ranges contain the same bytes. */
-    public static boolean same(long left, long right, int length) {
+    public static boolean contentEquals(long left, long right, int length) {
         if (length < 8) {
-            return getBytes(left, length) == getBytes(right, length);
+            return getPartialLong(left, length) == getPartialLong(right, length);
         }
         // The first 16 bytes and the last 8 need no loop. The words may overlap.
         int last = length - 8;

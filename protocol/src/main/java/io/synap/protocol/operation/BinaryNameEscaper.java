@@ -18,16 +18,16 @@ public final class BinaryNameEscaper {
 
     private BinaryNameEscaper() {}
 
-    public static String of(Bytes name) {
-        return of(name.toArray());
+    public static String escape(Bytes name) {
+        return escape(name.toArray());
     }
 
-    public static String of(byte[] name) {
+    public static String escape(byte[] name) {
         String text = new String(name, StandardCharsets.UTF_8);
-        return text.indexOf(REPLACEMENT) < 0 && !text.contains("\\x") ? text : escaped(name);
+        return text.indexOf(REPLACEMENT) < 0 && !text.contains("\\x") ? text : escapeSlowPath(name);
     }
 
-    private static String escaped(byte[] name) {
+    private static String escapeSlowPath(byte[] name) {
         StringBuilder escaped = new StringBuilder(name.length + 2 * ESCAPE_CHARS);
         ByteBuffer in = ByteBuffer.wrap(name);
         CharBuffer out = CharBuffer.allocate(name.length);

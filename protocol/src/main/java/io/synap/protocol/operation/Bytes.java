@@ -56,6 +56,6 @@ public final class Bytes {
     /** Formats the bytes with {@link BinaryNameEscaper}. */
     @Override
     public String toString() {
-        return BinaryNameEscaper.of(content);
+        return BinaryNameEscaper.escape(content);
     }
 }

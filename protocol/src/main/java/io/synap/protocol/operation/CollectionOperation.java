@@ -28,7 +28,7 @@ public record CollectionOperation(
 
     public record Range(long rank, long count) implements Item {}
 
-    OperationWriter encoded() {
+    OperationWriter encodeToNewWriter() {
         OperationWriter out = new OperationWriter()
                 .begin(OperationType.COLLECTION, CollectionOperationWriter.flags(deadline, rank), key, deadline, rank)
                 .putByte(verb.code())
@@ -57,16 +57,17 @@ public record CollectionOperation(
         CollectionVerb verb = CollectionVerb.of(operation);
         ValueType type = CollectionOperationWriter.type(operation);
         int options = CollectionOperationWriter.options(operation);
-        OperationBodyReader body = new OperationBodyReader().of(operation);
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
         body.skip(CollectionOperationWriter.HEAD_BYTES);
         List<Item> items = new ArrayList<>();
         while (body.hasMore()) {
             items.add(
                     verb == CollectionVerb.REMOVE_RANGES
                             ? new Range(body.getLong(), body.getLong())
-                            : item(verb, type, options, body));
+                            : readItem(verb, type, options, body));
         }
-        Bytes key = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        Bytes key = Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
         return new CollectionOperation(
                 verb,
                 type,
@@ -77,12 +78,12 @@ public record CollectionOperation(
                 List.copyOf(items));
     }
 
-    private static Item item(CollectionVerb verb, ValueType type, int options, OperationBodyReader body) {
-        Bytes member = Bytes.of(body.array());
+    private static Item readItem(CollectionVerb verb, ValueType type, int options, OperationBodyReader body) {
+        Bytes member = Bytes.of(body.getByteArray());
         if (verb == CollectionVerb.PUT && type == ValueType.HASH) {
             return new Field(
                     member,
-                    Bytes.of(body.array()),
+                    Bytes.of(body.getByteArray()),
                     (options & CollectionOperationWriter.WITH_DEADLINES) == 0 ? 0 : body.getLong());
         }
         if (verb == CollectionVerb.PUT && type == ValueType.SORTED_SET) {

@@ -39,7 +39,7 @@ public final class CollectionOperationWriter {
     public static final int KEEP_DEADLINES = 1 << 4;
     /** {@link #deadline} follows each field's value. */
     public static final int WITH_DEADLINES = 1 << 5;
-    /** Removes the key's previous value first, whatever its type; see {@link #replace}. */
+    /** Removes the key's previous value first, whatever its type; see {@link #beginReplace}. */
     public static final int REPLACE = 1 << 6;
 
     /** The indexes of the outcome's items. */
@@ -53,38 +53,38 @@ public final class CollectionOperationWriter {
     private final OperationWriter out = new OperationWriter(NativeBuffer.uncounted(4 * 1024));
 
     /** Returns the collection type of the {@link OperationType#COLLECTION} operation at this native address. */
-    public static ValueType type(long operation) {
-        return ValueType.ofCode(RawMemory.getByte(EncodedOperation.value(operation) + 1));
+    public static ValueType type(long operationAddress) {
+        return ValueType.ofCode(RawMemory.getByte(EncodedOperation.valueAddress(operationAddress) + 1));
     }
 
     /** Returns the option bits of the {@link OperationType#COLLECTION} operation at this native address. */
-    public static int options(long operation) {
-        return RawMemory.getUnsignedByte(EncodedOperation.value(operation) + 2);
+    public static int options(long operationAddress) {
+        return RawMemory.getUnsignedByte(EncodedOperation.valueAddress(operationAddress) + 2);
     }
 
     /**
      * Adds or changes items, in their order. A hash takes {@link #member} and {@link #value}, a sorted set {@link #member} and {@link
      * #score}, a set and a list {@link #member}. A list gets them at its end.
      */
-    public CollectionOperationWriter put(ValueType type, long keyAddress, int keyLength, int options) {
+    public CollectionOperationWriter beginPut(ValueType type, long keyAddress, int keyLength, int options) {
         return begin(CollectionVerb.PUT, type, keyAddress, keyLength, options, 0, 0);
     }
 
     /**
-     * Like {@link #put}, but first removes the key's value, whatever its type. Without items it only removes the key.
-     * Further items can follow with {@link #put}.
+     * Like {@link #beginPut}, but first removes the key's value, whatever its type. Without items it only removes the key.
+     * Further items can follow with {@link #beginPut}.
      *
      * @param deadline the key's expiry time; 0 for none
      */
-    public CollectionOperationWriter replace(
+    public CollectionOperationWriter beginReplace(
             ValueType type, long keyAddress, int keyLength, int options, long deadline) {
         return begin(CollectionVerb.PUT, type, keyAddress, keyLength, options | REPLACE, deadline, 0);
     }
 
     /** Adds each {@link #member} at the start of a list, or at its end. The only option is {@link #IF_PRESENT}. */
-    public CollectionOperationWriter push(long keyAddress, int keyLength, boolean first, int options) {
+    public CollectionOperationWriter beginPush(long keyAddress, int keyLength, boolean atHead, int options) {
         return begin(
-                first ? CollectionVerb.PUSH_FIRST : CollectionVerb.PUT,
+                atHead ? CollectionVerb.PUSH_FIRST : CollectionVerb.PUT,
                 ValueType.LIST,
                 keyAddress,
                 keyLength,
@@ -94,17 +94,17 @@ public final class CollectionOperationWriter {
     }
 
     /** Inserts each {@link #member} into a list, so that the first has this rank, from 0 to the size. */
-    public CollectionOperationWriter insert(long keyAddress, int keyLength, long rank) {
+    public CollectionOperationWriter beginInsert(long keyAddress, int keyLength, long rank) {
         return begin(CollectionVerb.INSERT, ValueType.LIST, keyAddress, keyLength, 0, 0, rank);
     }
 
     /** Replaces the item of a list at this rank, if there is one, with the {@link #member}. */
-    public CollectionOperationWriter set(long keyAddress, int keyLength, long rank) {
+    public CollectionOperationWriter beginSet(long keyAddress, int keyLength, long rank) {
         return begin(CollectionVerb.SET, ValueType.LIST, keyAddress, keyLength, 0, 0, rank);
     }
 
     /** Removes each {@link #member} from a hash, set or sorted set. */
-    public CollectionOperationWriter remove(ValueType type, long keyAddress, int keyLength) {
+    public CollectionOperationWriter beginRemove(ValueType type, long keyAddress, int keyLength) {
         return begin(CollectionVerb.REMOVE, type, keyAddress, keyLength, 0, 0, 0);
     }
 
@@ -112,12 +112,12 @@ public final class CollectionOperationWriter {
      * Removes each {@link #range} from a list or sorted set. A range's ranks refer to the collection after the earlier
      * ranges are removed. The cost does not grow with the length of a range.
      */
-    public CollectionOperationWriter removeRanges(ValueType type, long keyAddress, int keyLength) {
+    public CollectionOperationWriter beginRemoveRanges(ValueType type, long keyAddress, int keyLength) {
         return begin(CollectionVerb.REMOVE_RANGES, type, keyAddress, keyLength, 0, 0, 0);
     }
 
     /** Gives each {@link #member} of a hash, if it exists, the {@link #deadline} that follows it. */
-    public CollectionOperationWriter expire(long keyAddress, int keyLength) {
+    public CollectionOperationWriter beginExpire(long keyAddress, int keyLength) {
         return begin(CollectionVerb.EXPIRE, ValueType.HASH, keyAddress, keyLength, 0, 0, 0);
     }
 
@@ -125,9 +125,9 @@ public final class CollectionOperationWriter {
      * The complete operation that replaces a key with a copy of a collection, with its deadline, in constant time. The source is another
      * key in the same shard and database, and has this type; otherwise nothing changes.
      */
-    public long copy(ValueType type, long keyAddress, int keyLength, long source, int sourceLength) {
+    public long encodeCopy(ValueType type, long keyAddress, int keyLength, long sourceKeyAddress, int sourceLength) {
         return begin(CollectionVerb.COPY, type, keyAddress, keyLength, REPLACE, 0, 0)
-                .member(source, sourceLength)
+                .member(sourceKeyAddress, sourceLength)
                 .end();
     }
 

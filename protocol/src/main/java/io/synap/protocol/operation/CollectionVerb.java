@@ -17,7 +17,7 @@ public enum CollectionVerb {
 
     /** The verb of an operation of the type {@link OperationType#COLLECTION}. */
     public static CollectionVerb of(long operation) {
-        return ALL[RawMemory.getByte(EncodedOperation.value(operation))];
+        return ALL[RawMemory.getByte(EncodedOperation.valueAddress(operation))];
     }
 
     @SuppressWarnings("EnumOrdinal") // The order is fixed.

@@ -55,10 +55,11 @@ public final class EncodedOperation {
     public static int featureLevel(long operation) {
         byte type = type(operation);
         if ((type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation))
-                || (type == OperationType.SHARED_CREATE && SharedGroupOperationCodec.continuesDeliveries(operation))) {
+                || (type == OperationType.SHARED_CREATE
+                        && SharedGroupOperationCodec.continuesDeliveryNumbers(operation))) {
             return OperationType.HISTORY_LEVEL;
         }
-        if (type == OperationType.QUEUE_PUBLISH && has(operation, OperationFlags.OVERSHOOTS)) {
+        if (type == OperationType.QUEUE_PUBLISH && hasFlag(operation, OperationFlags.OVERSHOOTS)) {
             return OperationType.QUEUE_OVERSHOOT_LEVEL;
         }
         // Databases other than 0 need feature level 2.
@@ -91,7 +92,7 @@ public final class EncodedOperation {
         return RawMemory.getUnsignedShort(operation + FLAGS_OFFSET);
     }
 
-    public static boolean has(long operation, int flag) {
+    public static boolean hasFlag(long operation, int flag) {
         return (flags(operation) & flag) != 0;
     }
 
@@ -105,7 +106,7 @@ public final class EncodedOperation {
 
     /** Milliseconds since 1970, or 0 if the operation has no deadline. */
     public static long deadline(long operation) {
-        return has(operation, OperationFlags.HAS_DEADLINE) ? RawMemory.getLong(operation + HEADER_BYTES) : 0;
+        return hasFlag(operation, OperationFlags.HAS_DEADLINE) ? RawMemory.getLong(operation + HEADER_BYTES) : 0;
     }
 
     /** The argument, or 0 if the operation has none. */
@@ -124,13 +125,13 @@ public final class EncodedOperation {
     }
 
     /** Returns the address of the key. */
-    public static long key(long operation) {
+    public static long keyAddress(long operation) {
         return operation + prefixLength(flags(operation));
     }
 
     /** Returns the address of the value. */
-    public static long value(long operation) {
-        return key(operation) + keyLength(operation);
+    public static long valueAddress(long operation) {
+        return keyAddress(operation) + keyLength(operation);
     }
 
     /** The length of the whole operation in bytes. */
@@ -142,11 +143,11 @@ public final class EncodedOperation {
      * Returns the shard's sequence number after this operation, given the previous one. SKIP starts another epoch after
      * a crash, and MOVE_LOAD catches up with the sequence of a migrated shard's source.
      */
-    public static long sequenceAfter(long last, long operation) {
+    public static long sequenceAfter(long previousSequence, long operation) {
         return switch (type(operation)) {
-            case OperationType.SKIP -> last + EpochSequenceNumbers.SKIPPED;
-            case OperationType.MOVE_LOAD -> Math.max(last + 1, argument(operation));
-            default -> last + 1;
+            case OperationType.SKIP -> previousSequence + EpochSequenceNumbers.SKIPPED;
+            case OperationType.MOVE_LOAD -> Math.max(previousSequence + 1, argument(operation));
+            default -> previousSequence + 1;
         };
     }
 
@@ -181,6 +182,6 @@ public final class EncodedOperation {
                 && database(operation) < DATABASES
                 && valueLength(operation) >= 0
                 && prefixLength(flags(operation)) + (long) keyLength(operation) + valueLength(operation) == length
-                && (!has(operation, OperationFlags.IN_SESSION) || IdempotencyHeader.isValid(operation));
+                && (!hasFlag(operation, OperationFlags.IN_SESSION) || IdempotencyHeader.isValid(operation));
     }
 }

@@ -16,6 +16,9 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 public final class IdempotencyHeader {
+    /** The offset of the flags in an {@link EncodedOperation}. */
+    private static final int FLAGS_OFFSET = 2;
+
     public static final int BYTES = 36;
 
     private IdempotencyHeader() {}
@@ -24,15 +27,15 @@ public final class IdempotencyHeader {
      * Returns the first half of the session id. In all accessors, {@code operation} is the native address of an
      * operation with the flag IN_SESSION.
      */
-    public static long high(long operation) {
+    public static long sessionIdHigh(long operation) {
         return RawMemory.getLong(headerAddress(operation));
     }
 
-    public static long low(long operation) {
+    public static long sessionIdLow(long operation) {
         return RawMemory.getLong(headerAddress(operation) + 8);
     }
 
-    public static long number(long operation) {
+    public static long requestNumber(long operation) {
         return RawMemory.getLong(headerAddress(operation) + 16);
     }
 
@@ -47,8 +50,8 @@ public final class IdempotencyHeader {
     /** All fields as one object. */
     public static IdempotentRequestId requestId(long operation) {
         return new IdempotentRequestId(
-                new IdempotencySessionId(high(operation), low(operation)),
-                number(operation),
+                new IdempotencySessionId(sessionIdHigh(operation), sessionIdLow(operation)),
+                requestNumber(operation),
                 answeredBelow(operation),
                 part(operation));
     }
@@ -56,15 +59,23 @@ public final class IdempotencyHeader {
     /** Whether the fields form a valid {@link IdempotentRequestId}. */
     static boolean isValid(long operation) {
         long answeredBelow = answeredBelow(operation);
-        return (high(operation) | low(operation)) != 0 && answeredBelow >= 1 && answeredBelow <= number(operation);
+        return (sessionIdHigh(operation) | sessionIdLow(operation)) != 0
+                && answeredBelow >= 1
+                && answeredBelow <= requestNumber(operation);
     }
 
     /**
      * Copies an operation that has no idempotency header, and inserts one; the copy is {@link #BYTES} longer. The
      * ranges may overlap only if the target is exactly that many bytes before the operation.
      */
-    public static void copy(
-            long operation, long target, long high, long low, long number, long answeredBelow, int part) {
+    public static void copyWithHeader(
+            long operation,
+            long target,
+            long sessionIdHigh,
+            long sessionIdLow,
+            long requestNumber,
+            long answeredBelow,
+            int part) {
         int flags = EncodedOperation.flags(operation);
         int length = EncodedOperation.length(operation);
         int prefixLength = EncodedOperation.prefixLength(flags);
@@ -74,10 +85,10 @@ public final class IdempotencyHeader {
             RawMemory.copy(operation + prefixLength, at + BYTES, length - prefixLength);
         }
         RawMemory.copy(operation, target, prefixLength);
-        RawMemory.putShort(target + 2, (short) (flags | OperationFlags.IN_SESSION));
-        RawMemory.putLong(at, high);
-        RawMemory.putLong(at + 8, low);
-        RawMemory.putLong(at + 16, number);
+        RawMemory.putShort(target + FLAGS_OFFSET, (short) (flags | OperationFlags.IN_SESSION));
+        RawMemory.putLong(at, sessionIdHigh);
+        RawMemory.putLong(at + 8, sessionIdLow);
+        RawMemory.putLong(at + 16, requestNumber);
         RawMemory.putLong(at + 24, answeredBelow);
         RawMemory.putInt(at + 32, part);
     }

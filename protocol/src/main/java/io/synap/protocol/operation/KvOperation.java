@@ -69,7 +69,7 @@ public sealed interface KvOperation extends Operation {
      * is full again; it is empty when that time is {@code capacityNanos} from now. Taking advances the time by
      * {@code costNanos}.
      */
-    record Take(Bytes key, long costNanos, long capacityNanos) implements KvOperation {}
+    record AcquireTokens(Bytes key, long costNanos, long capacityNanos) implements KvOperation {}
 
     record SetRange(Bytes key, long offset, Bytes value) implements KvOperation {}
 

@@ -12,14 +12,14 @@ import io.synap.protocol.memory.RawMemory;
 public final class OperationBodyReader {
     private long position;
     private long end;
-    private int bytesLength;
+    private int lastBytesLength;
 
     /** Starts reading an operation's value. */
-    public OperationBodyReader of(long operation) {
-        return of(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+    public OperationBodyReader wrap(long operation) {
+        return wrap(EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation));
     }
 
-    public OperationBodyReader of(long address, long length) {
+    public OperationBodyReader wrap(long address, long length) {
         position = address;
         end = address + length;
         return this;
@@ -47,31 +47,31 @@ public final class OperationBodyReader {
         return RawMemory.getLong(advance(8));
     }
 
-    /** The address of the next bytes; their length is {@link #bytesLength}. */
-    public long bytes() {
+    /** The address of the next bytes; their length is {@link #lastBytesLength}. */
+    public long nextBytesAddress() {
         int length = getInt();
         if (length < 0) {
             throw new IllegalStateException("a body has bytes of length " + length);
         }
-        bytesLength = length;
+        lastBytesLength = length;
         return advance(length);
     }
 
-    /** The address of the next bytes, which have a u16 length; see {@link #bytesLength}. */
-    public long shortBytes() {
-        bytesLength = RawMemory.getUnsignedShort(advance(2));
-        return advance(bytesLength);
+    /** The address of the next bytes, which have a u16 length; see {@link #lastBytesLength}. */
+    public long nextShortBytesAddress() {
+        lastBytesLength = RawMemory.getUnsignedShort(advance(2));
+        return advance(lastBytesLength);
     }
 
-    /** The length of the bytes that {@link #bytes} or {@link #shortBytes} returned last. */
-    public int bytesLength() {
-        return bytesLength;
+    /** The length of the bytes that {@link #nextBytesAddress} or {@link #nextShortBytesAddress} returned last. */
+    public int lastBytesLength() {
+        return lastBytesLength;
     }
 
     /** A copy of the next bytes. */
-    public byte[] array() {
-        long address = bytes();
-        return RawMemory.toArray(address, bytesLength);
+    public byte[] getByteArray() {
+        long address = nextBytesAddress();
+        return RawMemory.toArray(address, lastBytesLength);
     }
 
     /** Skips this many bytes. */

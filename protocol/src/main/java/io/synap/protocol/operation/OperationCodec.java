@@ -35,8 +35,8 @@ public final class OperationCodec {
     public static int encodedLengthMax(Operation operation) {
         int body = switch (operation) {
             case IdempotentOperation idempotent -> encodedLengthMax(idempotent.operation());
-            case StreamOperation stream -> StreamOperationCodec.lengthMax(stream);
-            case SharedGroupOperation group -> SharedGroupOperationCodec.lengthMax(group);
+            case StreamOperation stream -> StreamOperationCodec.encodedLength(stream);
+            case SharedGroupOperation group -> SharedGroupOperationCodec.encodedLength(group);
             case KvOperation.Set set -> set.key().length() + set.value().length();
             case KvOperation.Delete delete -> delete.key().length();
             case KvOperation.Expire expire -> expire.key().length();
@@ -48,22 +48,24 @@ public final class OperationCodec {
                 append.key().length() + append.value().length();
             case KvOperation.SetRange range ->
                 range.key().length() + range.value().length();
-            case KvOperation.Take take -> take.key().length() + Long.BYTES;
+            case KvOperation.AcquireTokens acquire -> acquire.key().length() + Long.BYTES;
             case KvOperation.Flush ignored -> 0;
-            case CollectionOperation change -> change.encoded().length();
-            case QueueOperation queue -> QueueOperationCodec.lengthMax(queue);
-            case TopicOperation topic -> encoded(topic).length();
+            case CollectionOperation change -> change.encodeToNewWriter().length();
+            case QueueOperation queue -> QueueOperationCodec.encodedLengthMax(queue);
+            case TopicOperation topic -> encodeToNewWriter(topic).length();
             case SystemRecordOperation.Put put ->
                 put.name().length() + put.value().length();
             case SystemRecordOperation.Remove remove -> remove.name().length();
-            case ShardControlOperation.Advance advance ->
-                advance.expired().stream().mapToInt(key -> 2 + key.length()).sum();
-            case ShardControlOperation.Skip ignored -> 0;
-            case ShardControlOperation.Remember remember -> remember.reply().length();
+            case ShardControlOperation.ExpireDueItems expiration ->
+                expiration.expired().stream().mapToInt(key -> 2 + key.length()).sum();
+            case ShardControlOperation.SkipSequences ignored -> 0;
+            case ShardControlOperation.CacheReply cacheReply ->
+                cacheReply.reply().length();
             case ShardControlOperation.SetPlacement ignored -> 1 + Integer.BYTES + Long.BYTES;
             case ShardControlOperation.MigrationChunk chunk -> chunk.bytes().length();
-            case ShardControlOperation.Hold hold -> hold.runs().size() * ShardControlOperation.Hold.FILE_ID_BYTES;
-            case ShardControlOperation.Load ignored -> 0;
+            case ShardControlOperation.RetainHistoryFiles retain ->
+                retain.fileIds().size() * ShardControlOperation.RetainHistoryFiles.FILE_ID_BYTES;
+            case ShardControlOperation.LoadMigrationChunks ignored -> 0;
         };
         return EncodedOperation.PREFIX_BYTES_MAX + body;
     }
@@ -77,7 +79,7 @@ public final class OperationCodec {
             case KvOperation.Set set -> encodeSet(set, target);
             case KvOperation.Delete delete -> encodeDelete(delete, target);
             case KvOperation.Expire expire ->
-                put(
+                encodePlain(
                         target,
                         OperationType.EXPIRE,
                         HAS_DEADLINE | flagsOf(expire.rule()),
@@ -85,23 +87,34 @@ public final class OperationCodec {
                         Bytes.EMPTY,
                         expire.deadlineMillis(),
                         0);
-            case KvOperation.Persist persist -> put(target, OperationType.EXPIRE, 0, persist.key(), Bytes.EMPTY, 0, 0);
+            case KvOperation.Persist persist ->
+                encodePlain(target, OperationType.EXPIRE, 0, persist.key(), Bytes.EMPTY, 0, 0);
             case KvOperation.Increment add ->
-                put(target, OperationType.INCREMENT, HAS_ARGUMENT, add.key(), Bytes.EMPTY, 0, add.delta());
+                encodePlain(target, OperationType.INCREMENT, HAS_ARGUMENT, add.key(), Bytes.EMPTY, 0, add.delta());
             case KvOperation.IncrementFloat add ->
-                put(target, OperationType.INCREMENT_FLOAT, 0, add.key(), add.delta(), 0, 0);
-            case KvOperation.Append append -> put(target, OperationType.APPEND, 0, append.key(), append.value(), 0, 0);
+                encodePlain(target, OperationType.INCREMENT_FLOAT, 0, add.key(), add.delta(), 0, 0);
+            case KvOperation.Append append ->
+                encodePlain(target, OperationType.APPEND, 0, append.key(), append.value(), 0, 0);
             case KvOperation.SetRange range ->
-                put(target, OperationType.SET_RANGE, HAS_ARGUMENT, range.key(), range.value(), 0, range.offset());
-            case KvOperation.Take take -> encodeTake(take, target);
-            case KvOperation.Flush ignored -> put(target, OperationType.FLUSH, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
-            case CollectionOperation change -> change.encoded().copyTo(target);
+                encodePlain(
+                        target, OperationType.SET_RANGE, HAS_ARGUMENT, range.key(), range.value(), 0, range.offset());
+            case KvOperation.AcquireTokens acquire -> encodeAcquireTokens(acquire, target);
+            case KvOperation.Flush ignored ->
+                encodePlain(target, OperationType.FLUSH, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            case CollectionOperation change -> change.encodeToNewWriter().copyTo(target);
             case QueueOperation queue -> QueueOperationCodec.encode(queue, target);
-            case TopicOperation topic -> encoded(topic).copyTo(target);
+            case TopicOperation topic -> encodeToNewWriter(topic).copyTo(target);
             case SystemRecordOperation.Put put ->
-                put(target, OperationType.RECORD_PUT, HAS_ARGUMENT, put.name(), put.value(), 0, put.expectedVersion());
+                encodePlain(
+                        target,
+                        OperationType.RECORD_PUT,
+                        HAS_ARGUMENT,
+                        put.name(),
+                        put.value(),
+                        0,
+                        put.expectedVersion());
             case SystemRecordOperation.Remove remove ->
-                put(
+                encodePlain(
                         target,
                         OperationType.RECORD_REMOVE,
                         HAS_ARGUMENT,
@@ -109,26 +122,34 @@ public final class OperationCodec {
                         Bytes.EMPTY,
                         0,
                         remove.expectedVersion());
-            case ShardControlOperation.Advance advance -> encodeAdvance(advance, target);
+            case ShardControlOperation.ExpireDueItems expiration -> encodeExpireDueItems(expiration, target);
             // This makes the shard's sequence numbers skip ahead after a crash.
-            case ShardControlOperation.Skip ignored ->
-                put(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            case ShardControlOperation.SkipSequences ignored ->
+                encodePlain(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
             // This caches the reply to an idempotent request.
-            case ShardControlOperation.Remember remember ->
-                put(target, OperationType.REMEMBER, HAS_ARGUMENT, Bytes.EMPTY, remember.reply(), 0, remember.command());
-            case ShardControlOperation.SetPlacement place -> encodePlacement(place.placement(), target);
+            case ShardControlOperation.CacheReply cacheReply ->
+                encodePlain(
+                        target,
+                        OperationType.REMEMBER,
+                        HAS_ARGUMENT,
+                        Bytes.EMPTY,
+                        cacheReply.reply(),
+                        0,
+                        cacheReply.command());
+            case ShardControlOperation.SetPlacement setPlacement -> encodePlacement(setPlacement.placement(), target);
             case ShardControlOperation.MigrationChunk chunk ->
-                put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, chunk.bytes(), 0, 0);
-            case ShardControlOperation.Hold hold -> encodeHold(hold, target);
-            case ShardControlOperation.Load load ->
-                put(target, OperationType.MOVE_LOAD, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, load.sequence());
+                encodePlain(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, chunk.bytes(), 0, 0);
+            case ShardControlOperation.RetainHistoryFiles retain -> encodeRetainHistoryFiles(retain, target);
+            case ShardControlOperation.LoadMigrationChunks load ->
+                encodePlain(
+                        target, OperationType.MOVE_LOAD, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, load.sequence());
         };
     }
 
     /** Reads a well-formed operation ({@link EncodedOperation#isWellFormed}). */
     public static Operation decode(long operation) {
         Operation decoded = decodeWithoutSession(operation);
-        return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
+        return EncodedOperation.hasFlag(operation, OperationFlags.IN_SESSION)
                 ? new IdempotentOperation(decoded, IdempotencyHeader.requestId(operation))
                 : decoded;
     }
@@ -153,8 +174,8 @@ public final class OperationCodec {
     /** Decodes the operations that have no codec of their own. */
     private static Operation decodePlain(long operation) {
         int flags = EncodedOperation.flags(operation);
-        Bytes key = bytes(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        Bytes value = bytes(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+        Bytes key = copyBytes(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
+        Bytes value = copyBytes(EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation));
         long argument = EncodedOperation.argument(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.SET ->
@@ -176,37 +197,41 @@ public final class OperationCodec {
             case OperationType.APPEND -> new KvOperation.Append(key, value);
             case OperationType.SET_RANGE -> new KvOperation.SetRange(key, argument, value);
             case OperationType.TAKE ->
-                new KvOperation.Take(key, argument, RawMemory.getLong(EncodedOperation.value(operation)));
+                new KvOperation.AcquireTokens(
+                        key, argument, RawMemory.getLong(EncodedOperation.valueAddress(operation)));
             case OperationType.FLUSH -> new KvOperation.Flush();
-            case OperationType.ADVANCE -> new ShardControlOperation.Advance(argument, expiredKeys(operation));
-            case OperationType.SKIP -> new ShardControlOperation.Skip();
-            case OperationType.REMEMBER -> new ShardControlOperation.Remember(argument, value);
+            case OperationType.ADVANCE ->
+                new ShardControlOperation.ExpireDueItems(argument, readExpiredKeys(operation));
+            case OperationType.SKIP -> new ShardControlOperation.SkipSequences();
+            case OperationType.REMEMBER -> new ShardControlOperation.CacheReply(argument, value);
             case OperationType.MOVE_PLACE ->
-                new ShardControlOperation.SetPlacement(placement(new OperationBodyReader().of(operation)));
+                new ShardControlOperation.SetPlacement(readPlacement(new OperationBodyReader().wrap(operation)));
             case OperationType.MOVE_PIECE -> new ShardControlOperation.MigrationChunk(value);
-            case OperationType.MOVE_HOLD -> new ShardControlOperation.Hold(heldFiles(operation));
-            case OperationType.MOVE_LOAD -> new ShardControlOperation.Load(argument);
+            case OperationType.MOVE_HOLD ->
+                new ShardControlOperation.RetainHistoryFiles(readRetainedFileIds(operation));
+            case OperationType.MOVE_LOAD -> new ShardControlOperation.LoadMigrationChunks(argument);
             case OperationType.RECORD_PUT -> new SystemRecordOperation.Put(key, value, argument);
             case OperationType.RECORD_REMOVE -> new SystemRecordOperation.Remove(key, argument);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
     }
 
-    private static int encodeHold(ShardControlOperation.Hold hold, long target) {
-        ByteBuffer ids = ByteBuffer.allocate(hold.runs().size() * ShardControlOperation.Hold.FILE_ID_BYTES)
+    private static int encodeRetainHistoryFiles(ShardControlOperation.RetainHistoryFiles retain, long target) {
+        ByteBuffer ids = ByteBuffer.allocate(
+                        retain.fileIds().size() * ShardControlOperation.RetainHistoryFiles.FILE_ID_BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        hold.runs().forEach(fileId -> ids.putLong(fileId.high()).putLong(fileId.low()));
-        return put(target, OperationType.MOVE_HOLD, 0, Bytes.EMPTY, Bytes.of(ids.array()), 0, 0);
+        retain.fileIds().forEach(fileId -> ids.putLong(fileId.high()).putLong(fileId.low()));
+        return encodePlain(target, OperationType.MOVE_HOLD, 0, Bytes.EMPTY, Bytes.of(ids.array()), 0, 0);
     }
 
     /**
      * Returns the ids of the history files (stream segments on disk) that a MOVE_HOLD or HOLD_ITEM retains for a shard
      * migration.
      */
-    public static List<HistoryFileId> heldFiles(long operation) {
-        OperationBodyReader body = new OperationBodyReader().of(operation);
+    public static List<HistoryFileId> readRetainedFileIds(long operation) {
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
         return Stream.generate(() -> new HistoryFileId(body.getLong(), body.getLong()))
-                .limit(EncodedOperation.valueLength(operation) / ShardControlOperation.Hold.FILE_ID_BYTES)
+                .limit(EncodedOperation.valueLength(operation) / ShardControlOperation.RetainHistoryFiles.FILE_ID_BYTES)
                 .toList();
     }
 
@@ -215,7 +240,7 @@ public final class OperationCodec {
         long inner = target + IdempotencyHeader.BYTES;
         var _ = encode(idempotent.operation(), inner);
         IdempotentRequestId requestId = idempotent.stamp();
-        IdempotencyHeader.copy(
+        IdempotencyHeader.copyWithHeader(
                 inner,
                 target,
                 requestId.session().high(),
@@ -230,17 +255,18 @@ public final class OperationCodec {
         OperationWriter writer = OperationWriter.forOneOperation().begin(OperationType.MOVE_PLACE, Bytes.EMPTY);
         var _ = writer.putByte(placement.state().code())
                 .putInt(placement.group())
-                .putLong(placement.moves())
+                .putLong(placement.epoch())
                 .end();
         return writer.copyTo(target);
     }
 
     /** Reads a shard's placement (which Raft group serves it) from the body of an operation or a snapshot item. */
-    public static ShardPlacement placement(OperationBodyReader body) {
+    public static ShardPlacement readPlacement(OperationBodyReader body) {
+        // The fields are the placement state, the shard group and the placement epoch.
         return new ShardPlacement(ShardPlacement.State.ofCode(body.getByte()), body.getInt(), body.getLong());
     }
 
-    private static OperationWriter encoded(TopicOperation operation) {
+    private static OperationWriter encodeToNewWriter(TopicOperation operation) {
         OperationWriter writer = OperationWriter.forOneOperation();
         var _ = TopicOperationCodec.encode(operation, writer);
         return writer;
@@ -257,27 +283,29 @@ public final class OperationCodec {
                 deadline = at.deadlineMillis();
             }
         }
-        return put(target, OperationType.SET, flags, set.key(), set.value(), deadline, argumentOf(set.condition()));
+        return encodePlain(
+                target, OperationType.SET, flags, set.key(), set.value(), deadline, argumentOf(set.condition()));
     }
 
     private static int encodeDelete(KvOperation.Delete delete, long target) {
         int flags =
                 flagsOf(delete.condition()) | (delete.evicted() ? EVICTED : 0) | (delete.returnOld() ? RETURN_OLD : 0);
-        return put(target, OperationType.DELETE, flags, delete.key(), Bytes.EMPTY, 0, argumentOf(delete.condition()));
+        return encodePlain(
+                target, OperationType.DELETE, flags, delete.key(), Bytes.EMPTY, 0, argumentOf(delete.condition()));
     }
 
     /** Encodes a rate limiter request: its cost is the argument, and the limiter's capacity is the value. */
-    private static int encodeTake(KvOperation.Take take, long target) {
-        int length = take.key().length();
+    private static int encodeAcquireTokens(KvOperation.AcquireTokens acquire, long target) {
+        int length = acquire.key().length();
         long at = EncodedOperation.putPrefix(
-                target, OperationType.TAKE, HAS_ARGUMENT, length, Long.BYTES, 0, take.costNanos());
-        take.key().copyTo(at);
-        RawMemory.putLong(at + length, take.capacityNanos());
+                target, OperationType.TAKE, HAS_ARGUMENT, length, Long.BYTES, 0, acquire.costNanos());
+        acquire.key().copyTo(at);
+        RawMemory.putLong(at + length, acquire.capacityNanos());
         return EncodedOperation.length(target);
     }
 
     /** Encodes an advance of the shard's clock, with the expired keys, each preceded by a u16 length. */
-    private static int encodeAdvance(ShardControlOperation.Advance advance, long target) {
+    private static int encodeExpireDueItems(ShardControlOperation.ExpireDueItems expiration, long target) {
         OperationWriter writer = OperationWriter.forOneOperation();
         writer.begin(
                 OperationType.ADVANCE,
@@ -285,18 +313,18 @@ public final class OperationCodec {
                 /* name= */ 0,
                 /* nameLength= */ 0,
                 /* deadline= */ 0,
-                advance.itemsMax());
-        advance.expired().forEach(writer::putShortBytes);
+                expiration.itemsMax());
+        expiration.expired().forEach(writer::putShortBytes);
         var _ = writer.end();
         return writer.copyTo(target);
     }
 
-    private static List<Bytes> expiredKeys(long advance) {
+    private static List<Bytes> readExpiredKeys(long operation) {
         List<Bytes> keys = new ArrayList<>();
-        OperationBodyReader body = new OperationBodyReader().of(advance);
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
         while (body.hasMore()) {
-            long key = body.shortBytes();
-            keys.add(bytes(key, body.bytesLength()));
+            long key = body.nextShortBytesAddress();
+            keys.add(copyBytes(key, body.lastBytesLength()));
         }
         return List.copyOf(keys);
     }
@@ -305,14 +333,15 @@ public final class OperationCodec {
      * Writes an operation with a plain key and value, and returns its length in bytes. The deadline and the argument
      * are written only if the flags include HAS_DEADLINE and HAS_ARGUMENT; otherwise callers pass 0.
      */
-    private static int put(long target, byte type, int flags, Bytes key, Bytes value, long deadline, long argument) {
+    private static int encodePlain(
+            long target, byte type, int flags, Bytes key, Bytes value, long deadline, long argument) {
         long at = EncodedOperation.putPrefix(target, type, flags, key.length(), value.length(), deadline, argument);
         key.copyTo(at);
         value.copyTo(at + key.length());
         return EncodedOperation.length(target);
     }
 
-    private static Bytes bytes(long address, int length) {
+    private static Bytes copyBytes(long address, int length) {
         return Bytes.of(RawMemory.toArray(address, length));
     }
 

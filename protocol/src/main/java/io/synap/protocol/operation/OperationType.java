@@ -80,7 +80,7 @@ public final class OperationType {
     /** Remove messages, whatever their state, or only dead letters. */
     public static final byte QUEUE_REMOVE = 28;
 
-    /** Cache the reply to a request of an idempotency session, see {@link ShardControlOperation.Remember}. */
+    /** Cache the reply to a request of an idempotency session, see {@link ShardControlOperation.CacheReply}. */
     public static final byte REMEMBER = 31;
 
     /** The first of the operations on rooms and their groups, see StreamOperation. */
@@ -137,7 +137,7 @@ public final class OperationType {
     public static final byte ROOM_RESEAL = 46;
 
     /**
-     * Retain history files for an incoming shard migration, see {@link ShardControlOperation.Hold}. Despite its value,
+     * Retain history files for an incoming shard migration, see {@link ShardControlOperation.RetainHistoryFiles}. Despite its value,
      * it is not a room operation.
      */
     public static final byte MOVE_HOLD = 47;

@@ -33,7 +33,7 @@ public final class OperationWriter {
 
     /** Starts an operation on a name in native memory. */
     public OperationWriter begin(byte type, int flags, long name, int nameLength, long deadline, long argument) {
-        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
+        buffer.releaseIfLargerThan(RETAINED_BUFFER_BYTES_MAX);
         usedBytes = 0;
         long target = reserve(EncodedOperation.PREFIX_BYTES_MAX + (long) nameLength);
         long at = EncodedOperation.putPrefix(target, type, flags, nameLength, 0, deadline, argument);
@@ -100,7 +100,7 @@ public final class OperationWriter {
     /** Writes the start of an event's field, see {@link StreamEventFieldFormat}; the value follows with {@link #putRaw}. */
     public OperationWriter putFieldHead(int code, long name, int nameLength, int valueLength) {
         long target = reserve((long) StreamEventFieldFormat.FIELD_OVERHEAD_BYTES_MAX + nameLength);
-        usedBytes += StreamEventFieldFormat.putHead(target, code, name, nameLength, valueLength) - target;
+        usedBytes += StreamEventFieldFormat.putFieldHeader(target, code, name, nameLength, valueLength) - target;
         return this;
     }
 
@@ -121,14 +121,14 @@ public final class OperationWriter {
         return this;
     }
 
-    /** The current position in the body, for {@link #patchInt}. */
-    public long mark() {
+    /** Returns the write offset from the start of the operation, for {@link #patchInt}. */
+    public long position() {
         return usedBytes;
     }
 
-    /** Overwrites an int at a position from {@link #mark}. */
-    public void patchInt(long mark, int value) {
-        RawMemory.putInt(baseAddress + mark, value);
+    /** Overwrites an int at a position from {@link #position}. */
+    public void patchInt(long position, int value) {
+        RawMemory.putInt(baseAddress + position, value);
     }
 
     /** The body's length so far, in bytes. */
@@ -159,7 +159,7 @@ public final class OperationWriter {
     }
 
     private long reserve(long bytes) {
-        baseAddress = buffer.ensure(usedBytes + bytes, usedBytes);
+        baseAddress = buffer.ensureCapacity(usedBytes + bytes, usedBytes);
         return baseAddress + usedBytes;
     }
 }

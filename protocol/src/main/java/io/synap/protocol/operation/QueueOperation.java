@@ -13,14 +13,14 @@ public sealed interface QueueOperation extends Operation {
     Bytes queue();
 
     /** Whether the queue may or must exist. Codes are part of the on-disk format. */
-    enum Mode {
+    enum ConfigureMode {
         EITHER(0),
         CREATE(1),
         UPDATE(2);
 
         private final int code;
 
-        Mode(int code) {
+        ConfigureMode(int code) {
             this.code = code;
         }
 
@@ -30,7 +30,7 @@ public sealed interface QueueOperation extends Operation {
         }
 
         /** The mode from the first byte of a CONFIGURE. */
-        public static Mode ofCode(int code) {
+        public static ConfigureMode ofCode(int code) {
             return switch (code & ~QueueOperationCodec.CONTINUES_IDS) {
                 case 1 -> CREATE;
                 case 2 -> UPDATE;
@@ -40,7 +40,7 @@ public sealed interface QueueOperation extends Operation {
     }
 
     /** Which messages are purged. Codes are part of the on-disk format. */
-    enum Scope {
+    enum PurgeScope {
         /** Waiting messages; not those in flight and not dead letters. */
         READY(0),
         /** All messages. */
@@ -49,7 +49,7 @@ public sealed interface QueueOperation extends Operation {
 
         private final int code;
 
-        Scope(int code) {
+        PurgeScope(int code) {
             this.code = code;
         }
 
@@ -59,7 +59,7 @@ public sealed interface QueueOperation extends Operation {
         }
 
         /** The scope from the first byte of a PURGE. */
-        public static Scope ofCode(int code) {
+        public static PurgeScope ofCode(int code) {
             return switch (code & ~QueueOperationCodec.CLEARS_DEDUP_IDS) {
                 case 1 -> ALL;
                 case 2 -> DEAD;
@@ -94,11 +94,11 @@ public sealed interface QueueOperation extends Operation {
             List<Header> headers) {}
 
     /** Creates a queue or changes some of its settings. */
-    record Configure(Bytes queue, Mode mode, Map<QueueSetting, Long> changes) implements QueueOperation {}
+    record Configure(Bytes queue, ConfigureMode mode, Map<QueueSetting, Long> changes) implements QueueOperation {}
 
     record Delete(Bytes queue) implements QueueOperation {}
 
-    record Purge(Bytes queue, Scope scope) implements QueueOperation {}
+    record Purge(Bytes queue, PurgeScope scope) implements QueueOperation {}
 
     /** Publishes all messages, or none when they do not fit. */
     record Publish(Bytes queue, List<Message> messages) implements QueueOperation {}
@@ -131,13 +131,19 @@ public sealed interface QueueOperation extends Operation {
      *
      * @param reason the code of a {@link DeathReason}, 0 for any
      * @param error a substring of the last error; empty for any error
-     * @param diedFrom the start of the dead-lettering time range, in milliseconds since 1970
-     * @param diedBefore the end of that range; 0 for no limit
+     * @param deadLetteredFrom the start of the dead-lettering time range, in milliseconds since 1970
+     * @param deadLetteredBefore the end of that range; 0 for no limit
      * @param messagesMax 0 for all
      * @param perSecond 0 for no limit
      */
     record BeginRedrive(
-            Bytes queue, int reason, Bytes error, long diedFrom, long diedBefore, long messagesMax, int perSecond)
+            Bytes queue,
+            int reason,
+            Bytes error,
+            long deadLetteredFrom,
+            long deadLetteredBefore,
+            long messagesMax,
+            int perSecond)
             implements QueueOperation {}
 
     record EndRedrive(Bytes queue) implements QueueOperation {}

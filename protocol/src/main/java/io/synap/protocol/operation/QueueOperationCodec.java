@@ -1,11 +1,11 @@
 package io.synap.protocol.operation;
 
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
 import io.synap.protocol.operation.QueueOperation.Header;
 import io.synap.protocol.operation.QueueOperation.Message;
-import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,10 +73,10 @@ public final class QueueOperationCodec {
      */
     public static final long RELEASE = -3;
     /**
-     * NACK, only in logs of earlier versions: like {@link #LOST}, but the delay stops growing after eight consecutive
+     * NACK, only in logs of earlier versions: like {@link #SUBSCRIPTION_LOST}, but the delay stops growing after eight consecutive
      * losses.
      */
-    public static final long LOST_EIGHT_TIMES = -4;
+    public static final long SUBSCRIPTION_LOST_LEGACY = -4;
     /**
      * NACK: the delay value that requeues a message at once, after all messages of the same priority published so far.
      */
@@ -85,7 +85,7 @@ public final class QueueOperationCodec {
      * NACK: the delay value for messages in progress when their subscription ended: like RELEASE, but with a delay if
      * that happens repeatedly.
      */
-    public static final long LOST = -6;
+    public static final long SUBSCRIPTION_LOST = -6;
 
     /**
      * CONFIGURE: in its first byte, whether a queue that was removed and is created again continues its message ids.
@@ -109,7 +109,7 @@ public final class QueueOperationCodec {
     private QueueOperationCodec() {}
 
     /** The maximum length of the body and the name. */
-    static int lengthMax(QueueOperation operation) {
+    static int encodedLengthMax(QueueOperation operation) {
         return operation.queue().length()
                 + FIXED_BYTES_MAX
                 + switch (operation) {
@@ -117,7 +117,7 @@ public final class QueueOperationCodec {
                         SETTING_BYTES * configure.changes().size();
                     case QueueOperation.Publish publish ->
                         publish.messages().stream()
-                                .mapToInt(QueueOperationCodec::lengthMax)
+                                .mapToInt(QueueOperationCodec::encodedLengthMax)
                                 .sum();
                     case QueueOperation.Receive receive -> receive.consumer().length();
                     case QueueOperation.Ack ack ->
@@ -138,7 +138,7 @@ public final class QueueOperationCodec {
                 };
     }
 
-    private static int lengthMax(Message message) {
+    private static int encodedLengthMax(Message message) {
         int headers = 0;
         for (Header header : message.headers()) {
             headers += 4 + header.name().length() + header.value().length();
@@ -178,8 +178,8 @@ public final class QueueOperationCodec {
             case QueueOperation.BeginRedrive begin ->
                 writer.putByte(begin.reason() | REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL)
                         .putBytes(begin.error())
-                        .putLong(begin.diedFrom())
-                        .putLong(begin.diedBefore())
+                        .putLong(begin.deadLetteredFrom())
+                        .putLong(begin.deadLetteredBefore())
                         .putLong(begin.messagesMax())
                         .putInt(begin.perSecond());
             case QueueOperation.Remove remove -> {
@@ -250,24 +250,24 @@ public final class QueueOperationCodec {
     }
 
     private static void putHeaders(OperationWriter writer, List<Header> headers) {
-        long mark = writer.mark();
+        long lengthPosition = writer.position();
         writer.putInt(0);
         for (Header header : headers) {
             writer.putShortBytes(header.name()).putShortBytes(header.value());
         }
-        writer.patchInt(mark, (int) (writer.mark() - mark - 4));
+        writer.patchInt(lengthPosition, (int) (writer.position() - lengthPosition - 4));
     }
 
     /** Reads a well-formed operation on a queue. */
     static QueueOperation decode(long operation) {
-        Bytes queue =
-                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-        OperationBodyReader body = new OperationBodyReader().of(operation);
+        Bytes queue = Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.QUEUE_CONFIGURE ->
-                new QueueOperation.Configure(queue, Mode.ofCode(body.getByte()), readSettings(body));
+                new QueueOperation.Configure(queue, ConfigureMode.ofCode(body.getByte()), readSettings(body));
             case OperationType.QUEUE_DELETE -> new QueueOperation.Delete(queue);
-            case OperationType.QUEUE_PURGE -> new QueueOperation.Purge(queue, Scope.ofCode(body.getByte()));
+            case OperationType.QUEUE_PURGE -> new QueueOperation.Purge(queue, PurgeScope.ofCode(body.getByte()));
             case OperationType.QUEUE_PUBLISH -> new QueueOperation.Publish(queue, readMessages(body));
             case OperationType.QUEUE_RECEIVE -> {
                 boolean noAck = body.getByte() != 0;
@@ -281,6 +281,8 @@ public final class QueueOperationCodec {
             case OperationType.QUEUE_REJECT -> new QueueOperation.Reject(queue, readBytes(body), readReceipts(body));
             case OperationType.QUEUE_EXTEND -> new QueueOperation.Extend(queue, body.getLong(), readReceipts(body));
             case OperationType.QUEUE_REDRIVE -> new QueueOperation.Redrive(queue, readIds(body));
+            // The fields are the reason, the error substring, the start and end of the dead-lettering time range, the
+            // message limit and the rate per second.
             case OperationType.QUEUE_BEGIN_REDRIVE ->
                 new QueueOperation.BeginRedrive(
                         queue,
@@ -310,9 +312,9 @@ public final class QueueOperationCodec {
     }
 
     /** Counts the messages of the well-formed QUEUE_PUBLISH at this native address. */
-    public static int messageCount(long publish) {
-        long at = EncodedOperation.value(publish);
-        long end = at + EncodedOperation.valueLength(publish);
+    public static int messageCount(long operationAddress) {
+        long at = EncodedOperation.valueAddress(operationAddress);
+        long end = at + EncodedOperation.valueLength(operationAddress);
         int count = 0;
         while (at < end) {
             int flags = RawMemory.getUnsignedByte(at);
@@ -348,11 +350,11 @@ public final class QueueOperationCodec {
     }
 
     private static List<Header> readHeaders(OperationBodyReader body) {
-        long address = body.bytes();
-        OperationBodyReader reader = new OperationBodyReader().of(address, body.bytesLength());
+        long address = body.nextBytesAddress();
+        OperationBodyReader reader = new OperationBodyReader().wrap(address, body.lastBytesLength());
         List<Header> headers = new ArrayList<>();
         while (reader.hasMore()) {
-            headers.add(new Header(shortBytes(reader), shortBytes(reader)));
+            headers.add(new Header(readShortBytes(reader), readShortBytes(reader)));
         }
         return headers;
     }
@@ -374,11 +376,11 @@ public final class QueueOperationCodec {
     }
 
     private static Bytes readBytes(OperationBodyReader body) {
-        return Bytes.of(body.array());
+        return Bytes.of(body.getByteArray());
     }
 
-    private static Bytes shortBytes(OperationBodyReader body) {
-        long address = body.shortBytes();
-        return Bytes.of(RawMemory.toArray(address, body.bytesLength()));
+    private static Bytes readShortBytes(OperationBodyReader body) {
+        long address = body.nextShortBytesAddress();
+        return Bytes.of(RawMemory.toArray(address, body.lastBytesLength()));
     }
 }

@@ -14,37 +14,38 @@ public final class RoomAppendCursor {
     private static final int TRIM_BYTES = 1 + 3 * Long.BYTES;
 
     private final OperationBodyReader body = new OperationBodyReader();
-    private int remaining;
+    private int remainingEvents;
     private long typeAddress;
     private int typeLength;
 
     /** Starts before the first event. */
-    public void of(long operation) {
-        body.of(operation);
+    public void wrap(long operation) {
+        body.wrap(operation);
+        // Skip the flag that says whether a missing room is created.
         body.skip(1);
         if (body.getByte() != Trim.By.NOTHING.code()) {
             body.skip(TRIM_BYTES);
         }
-        remaining = body.getInt();
+        remainingEvents = body.getInt();
     }
 
     /** Moves to the next event; false when there is none. */
     public boolean next() {
-        if (remaining == 0) {
+        if (remainingEvents == 0) {
             return false;
         }
-        remaining--;
+        remainingEvents--;
         EventId.Kind kind = EventId.Kind.of(body.getByte());
         if (kind != EventId.Kind.AUTOMATIC) {
             body.skip(kind == EventId.Kind.EXPLICIT ? 2 * Long.BYTES : Long.BYTES);
         }
-        int fields = body.getInt();
-        findType(body.bytes(), fields);
+        int fieldCount = body.getInt();
+        findType(body.nextBytesAddress(), fieldCount);
         return true;
     }
 
-    private void findType(long fields, int count) {
-        long at = fields;
+    private void findType(long fieldsAddress, int count) {
+        long at = fieldsAddress;
         for (int i = 0; i < count; i++) {
             int code = RawMemory.getUnsignedByte(at++);
             // Well-known field names are stored as a code. Code 0 means that the name follows as text.
@@ -52,23 +53,23 @@ public final class RoomAppendCursor {
                 at = skipLengthPrefixed(at);
             }
             if (code == StreamEventFieldFormat.EVENT) {
-                typeLength = StreamEventFieldFormat.varint(at);
+                typeLength = StreamEventFieldFormat.getVarint(at);
                 typeAddress = at + StreamEventFieldFormat.varintBytes(typeLength);
                 return;
             }
             at = skipLengthPrefixed(at);
         }
-        typeAddress = fields;
+        typeAddress = fieldsAddress;
         typeLength = 0;
     }
 
     private static long skipLengthPrefixed(long at) {
-        int length = StreamEventFieldFormat.varint(at);
+        int length = StreamEventFieldFormat.getVarint(at);
         return at + StreamEventFieldFormat.varintBytes(length) + length;
     }
 
     /** The address of the current event's type. */
-    public long type() {
+    public long typeAddress() {
         return typeAddress;
     }
 

@@ -12,8 +12,8 @@ public sealed interface ShardControlOperation extends Operation {
      * @param expired the keys that were removed, in order; empty before the operation is applied, and in logs of
      * earlier versions. It has no effect on what is removed.
      */
-    record Advance(long itemsMax, List<Bytes> expired) implements ShardControlOperation {
-        public Advance(long itemsMax) {
+    record ExpireDueItems(long itemsMax, List<Bytes> expired) implements ShardControlOperation {
+        public ExpireDueItems(long itemsMax) {
             this(itemsMax, List.of());
         }
     }
@@ -22,7 +22,7 @@ public sealed interface ShardControlOperation extends Operation {
      * Skips ahead in all counters of the shard that users see: its sequence, ids, offsets and receipts. A server that
      * may have lost operations executes this first, so that no number is used twice. See {@link EpochSequenceNumbers}.
      */
-    record Skip() implements ShardControlOperation {}
+    record SkipSequences() implements ShardControlOperation {}
 
     /**
      * Caches the reply to a request of an idempotency session, whose changes are the other operations of the same log
@@ -31,7 +31,7 @@ public sealed interface ShardControlOperation extends Operation {
      * @param command distinguishes the request from requests of other commands
      * @param reply empty if the reply is too large to be cached
      */
-    record Remember(long command, Bytes reply) implements ShardControlOperation {}
+    record CacheReply(long command, Bytes reply) implements ShardControlOperation {}
 
     /**
      * Sets which shard group serves the shard. A shard that has migrated away, or starts to migrate in, loses all
@@ -46,9 +46,9 @@ public sealed interface ShardControlOperation extends Operation {
      * Protects history files (stream segments on disk) from deletion until an incoming shard migration completes or is
      * abandoned. The files need not exist yet.
      *
-     * @param runs the file ids, at most {@link #FILES_MAX}
+     * @param fileIds the file ids, at most {@link #FILES_MAX}
      */
-    record Hold(List<HistoryFileId> runs) implements ShardControlOperation {
+    record RetainHistoryFiles(List<HistoryFileId> fileIds) implements ShardControlOperation {
         public static final int FILES_MAX = 1024;
 
         /** The encoded size of a history file id. */
@@ -61,5 +61,5 @@ public sealed interface ShardControlOperation extends Operation {
      * @param sequence the sequence that the copy has reached in the source group; the shard's sequence is at least this
      *     afterwards
      */
-    record Load(long sequence) implements ShardControlOperation {}
+    record LoadMigrationChunks(long sequence) implements ShardControlOperation {}
 }

@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * A logged change of a shared (Redis-style) consumer group. Its members share the events of a room (a stream): each
- * event is delivered to one of them and is pending until it is acknowledged. A {@code millis} and {@code number} pair
+ * event is delivered to one of them and is pending until it is acknowledged. A {@code millis} and {@code sequence} pair
  * is the two halves of a stream id.
  */
 public sealed interface SharedGroupOperation extends Operation {
@@ -19,18 +19,19 @@ public sealed interface SharedGroupOperation extends Operation {
      * @param deliveriesMax after this many deliveries an event becomes a dead letter; 0 for no limit
      * @param backoffMinMillis the delay after an event's first expired lease; it doubles each time
      * @param backoffMaxMillis the longest delay
-     * @param protectsEvents whether retention keeps the events that the group has not processed yet
-     * @param deadLettersMax how many dead letters are kept; when there are more, those of the oldest events are removed
+     * @param retainsUnprocessed whether retention keeps the events that the group has not processed yet
+     * @param deadLettersMax how many dead letters are kept; when there are more, those of the oldest events are
+     *     removed
      * @param pendingMax how many events may be pending, that is delivered and not yet acknowledged
      * @param keepsDeadLetters whether retention keeps the events of the group's dead letters; always true with
-     * {@code protectsEvents}, except in logs of earlier versions
+     *     {@code retainsUnprocessed}, except in logs of earlier versions
      */
     record Config(
             long leaseMillis,
             int deliveriesMax,
             long backoffMinMillis,
             long backoffMaxMillis,
-            boolean protectsEvents,
+            boolean retainsUnprocessed,
             int deadLettersMax,
             int pendingMax,
             boolean keepsDeadLetters) {
@@ -42,7 +43,7 @@ public sealed interface SharedGroupOperation extends Operation {
                 int deliveriesMax,
                 long backoffMinMillis,
                 long backoffMaxMillis,
-                boolean protectsEvents,
+                boolean retainsUnprocessed,
                 int deadLettersMax,
                 int pendingMax) {
             this(
@@ -50,20 +51,20 @@ public sealed interface SharedGroupOperation extends Operation {
                     deliveriesMax,
                     backoffMinMillis,
                     backoffMaxMillis,
-                    protectsEvents,
+                    retainsUnprocessed,
                     deadLettersMax,
                     pendingMax,
-                    protectsEvents);
+                    retainsUnprocessed);
         }
 
         /** A group as in Redis: no leases, no retries, no dead letters. */
-        public static Config plain(int pendingMax) {
+        public static Config withoutLeases(int pendingMax) {
             return new Config(
                     /* leaseMillis= */ 0,
                     /* deliveriesMax= */ 0,
                     /* backoffMinMillis= */ 0,
                     /* backoffMaxMillis= */ 0,
-                    /* protectsEvents= */ false,
+                    /* retainsUnprocessed= */ false,
                     /* deadLettersMax= */ 0,
                     pendingMax);
         }
@@ -72,7 +73,7 @@ public sealed interface SharedGroupOperation extends Operation {
     /** Where a group starts to read. */
     sealed interface Start {
         /** After the event with this id, whether it exists or not. */
-        record AfterId(long millis, long number) implements Start {}
+        record AfterId(long millis, long sequence) implements Start {}
 
         /** At the room's oldest event. */
         record First() implements Start {}
@@ -87,13 +88,13 @@ public sealed interface SharedGroupOperation extends Operation {
     /** A pending event. */
     sealed interface Target {
         /** A pending event identified by its stream id, whichever member holds it. */
-        record Id(long millis, long number) implements Target {}
+        record Id(long millis, long sequence) implements Target {}
 
         /**
          * A pending event identified by its offset and delivery number. A group numbers its deliveries, and 0 matches
          * any.
          */
-        record Delivery(long offset, long delivery) implements Target {}
+        record Delivery(long offset, long deliveryNumber) implements Target {}
     }
 
     /** When a nacked event is redelivered. */
@@ -121,10 +122,10 @@ public sealed interface SharedGroupOperation extends Operation {
          *
          * @param reason the code of a {@link DeathReason}, 0 for any
          * @param error a substring of the last error; empty for any error
-         * @param diedFrom the start of the dead-lettering time range, in milliseconds since 1970
-         * @param diedBefore the end of that range; 0 for no limit
+         * @param deadLetteredFrom the start of the dead-lettering time range, in milliseconds since 1970
+         * @param deadLetteredBefore the end of that range; 0 for no limit
          */
-        record Matching(int reason, Bytes error, long diedFrom, long diedBefore) implements Selection {}
+        record Matching(int reason, Bytes error, long deadLetteredFrom, long deadLetteredBefore) implements Selection {}
     }
 
     /** Controls a group's redrive in progress. */
@@ -138,9 +139,9 @@ public sealed interface SharedGroupOperation extends Operation {
      * Creates a group.
      *
      * @param entriesRead how many of the room's events count as read; -1 for unknown
-     * @param makesRoom whether a missing room is created
+     * @param createsRoom whether a missing room is created
      * @param groupsMax how many groups the room may have, this one included
-     * @param lastDelivery its deliveries are numbered after this one; above 0 it needs feature level 7
+     * @param lastDeliveryNumber its deliveries are numbered after this one; above 0 it needs feature level 7
      */
     record Create(
             Bytes room,
@@ -148,9 +149,9 @@ public sealed interface SharedGroupOperation extends Operation {
             Config config,
             Start start,
             long entriesRead,
-            boolean makesRoom,
+            boolean createsRoom,
             int groupsMax,
-            long lastDelivery)
+            long lastDeliveryNumber)
             implements SharedGroupOperation {
         /** A group whose first delivery has the number 1. */
         public Create(
@@ -178,10 +179,10 @@ public sealed interface SharedGroupOperation extends Operation {
     /**
      * Removes a member once it has no pending events.
      *
-     * @param releases whether its pending events become available to other members; else they count as processed
+     * @param releasesPending whether its pending events become available to other members; else they count as processed
      * @param itemsMax the maximum number of pending events to remove in this operation
      */
-    record DeleteConsumer(Bytes room, Bytes group, Bytes consumer, boolean releases, int itemsMax)
+    record DeleteConsumer(Bytes room, Bytes group, Bytes consumer, boolean releasesPending, int itemsMax)
             implements SharedGroupOperation {}
 
     /**
@@ -207,48 +208,49 @@ public sealed interface SharedGroupOperation extends Operation {
             Bytes room,
             Bytes group,
             Bytes consumer,
-            long afterMillis,
-            long afterNumber,
+            long afterIdMillis,
+            long afterIdSequence,
             int countMax,
             long bytesMax,
             int consumersMax)
             implements SharedGroupOperation {}
 
     /**
-     * Moves pending events of other members to this one.
+     * Moves pending events of other members to this one, like XCLAIM.
      *
-     * @param idleMillis only events that were delivered at least this long ago
+     * @param minIdleMillis only events that were delivered at least this long ago
      * @param deliveredAt the delivery time to set, milliseconds since 1970; -1 for now
-     * @param deliveries the number of deliveries to set; -1 to add one
+     * @param deliveryCount the number of deliveries to set; -1 to add one
      * @param force whether events that are not pending become pending
      * @param justIds whether only the ids are returned, which does not count as a delivery
-     * @param lastMillis with {@code lastNumber} an id; the group counts as having read up to it
+     * @param lastIdMillis with {@code lastIdSequence}, the stream id up to which the group counts as having read
      */
     record Claim(
             Bytes room,
             Bytes group,
             Bytes consumer,
-            long idleMillis,
+            long minIdleMillis,
             long deliveredAt,
-            long deliveries,
+            long deliveryCount,
             boolean force,
             boolean justIds,
-            long lastMillis,
-            long lastNumber,
+            long lastIdMillis,
+            long lastIdSequence,
             int consumersMax,
             List<Target.Id> ids)
             implements SharedGroupOperation {}
 
     /**
-     * Claims the events that have been pending for at least {@code idleMillis}, scanning from an id, like XAUTOCLAIM.
+     * Claims the events that have been pending for at least {@code minIdleMillis}, scanning from an id, like
+     * XAUTOCLAIM.
      */
     record AutoClaim(
             Bytes room,
             Bytes group,
             Bytes consumer,
-            long idleMillis,
-            long startMillis,
-            long startNumber,
+            long minIdleMillis,
+            long startIdMillis,
+            long startIdSequence,
             int countMax,
             long bytesMax,
             boolean justIds,

@@ -19,6 +19,12 @@ import java.util.List;
  * {@link Retry} or {@link Selection} starts with a u8 that gives its kind.
  */
 public final class SharedGroupOperationCodec {
+    /** The retention code of a group that retains both unprocessed events and the events of its dead letters. */
+    private static final int RETAINS_DEAD_LETTERS = 2;
+
+    /** The retention code of a group that exempts no events from the room's retention. */
+    private static final int RETAINS_NOTHING = 0;
+
     public static final int START_AFTER_ID = 0;
     public static final int START_FIRST = 1;
     public static final int START_LAST = 2;
@@ -52,19 +58,19 @@ public final class SharedGroupOperationCodec {
     }
 
     /** Whether a CREATE continues the delivery numbers of a deleted group. */
-    static boolean continuesDeliveries(long operation) {
-        return decode(operation) instanceof SharedGroupOperation.Create create && create.lastDelivery() != 0;
+    static boolean continuesDeliveryNumbers(long operation) {
+        return decode(operation) instanceof SharedGroupOperation.Create create && create.lastDeliveryNumber() != 0;
     }
 
-    static int lengthMax(SharedGroupOperation operation) {
-        return encoded(operation).length();
+    static int encodedLength(SharedGroupOperation operation) {
+        return encodeToNewWriter(operation).length();
     }
 
     static int encode(SharedGroupOperation operation, long target) {
-        return encoded(operation).copyTo(target);
+        return encodeToNewWriter(operation).copyTo(target);
     }
 
-    private static OperationWriter encoded(SharedGroupOperation operation) {
+    private static OperationWriter encodeToNewWriter(SharedGroupOperation operation) {
         OperationWriter writer = new OperationWriter();
         var _ = write(operation, writer);
         return writer;
@@ -83,10 +89,10 @@ public final class SharedGroupOperationCodec {
                 writeConfig(writer, create.config());
                 writeStart(writer, create.start());
                 writer.putLong(create.entriesRead())
-                        .putByte(bit(create.makesRoom()))
+                        .putByte(booleanToByte(create.createsRoom()))
                         .putInt(create.groupsMax());
-                if (create.lastDelivery() != 0) {
-                    writer.putLong(create.lastDelivery());
+                if (create.lastDeliveryNumber() != 0) {
+                    writer.putLong(create.lastDeliveryNumber());
                 }
             }
             case SharedGroupOperation.SetPosition set -> {
@@ -99,11 +105,11 @@ public final class SharedGroupOperationCodec {
                 writer.putBytes(create.consumer()).putInt(create.consumersMax());
             case SharedGroupOperation.DeleteConsumer delete ->
                 writer.putBytes(delete.consumer())
-                        .putByte(delete.releases() ? RELEASES : 0)
+                        .putByte(delete.releasesPending() ? RELEASES : 0)
                         .putInt(delete.itemsMax());
             case SharedGroupOperation.Read read -> {
                 writer.putBytes(read.consumer());
-                writeRead(
+                writeReadOptions(
                         writer,
                         read.countMax(),
                         read.bytesMax(),
@@ -126,17 +132,17 @@ public final class SharedGroupOperationCodec {
             }
             case SharedGroupOperation.Redrive redrive -> writeRedrive(writer, redrive);
             case SharedGroupOperation.ControlRedrive control ->
-                writer.putByte(bit(control.action() == RedriveAction.RESUME));
+                writer.putByte(booleanToByte(control.action() == RedriveAction.RESUME));
             case SharedGroupOperation.Purge purge -> writePurge(writer, purge);
         }
     }
 
     /** The fields of a READ after the consumer's name. */
-    public static void writeRead(
+    public static void writeReadOptions(
             OperationWriter writer, int countMax, long bytesMax, boolean noAck, long leaseMillis, int consumersMax) {
         writer.putInt(countMax)
                 .putLong(bytesMax)
-                .putByte(bit(noAck))
+                .putByte(booleanToByte(noAck))
                 .putLong(leaseMillis)
                 .putInt(consumersMax);
     }
@@ -145,8 +151,9 @@ public final class SharedGroupOperationCodec {
      * Writes one target of an ACK, a NACK or an EXTEND. The two numbers are the halves of a stream id for
      * {@link #TARGET_ID}, or the offset and delivery number for {@link #TARGET_DELIVERY}.
      */
-    public static void writeTarget(OperationWriter writer, int kind, long first, long second) {
-        writer.putByte(kind).putLong(first).putLong(second);
+    public static void writeTarget(
+            OperationWriter writer, int kind, long idMillisOrOffset, long idSequenceOrDeliveryNumber) {
+        writer.putByte(kind).putLong(idMillisOrOffset).putLong(idSequenceOrDeliveryNumber);
     }
 
     /** Writes a group's delivery settings. */
@@ -155,14 +162,14 @@ public final class SharedGroupOperationCodec {
                 .putInt(config.deliveriesMax())
                 .putLong(config.backoffMinMillis())
                 .putLong(config.backoffMaxMillis())
-                .putByte(protection(config))
+                .putByte(retentionCode(config))
                 .putInt(config.deadLettersMax())
                 .putInt(config.pendingMax());
     }
 
     /** Which events retention keeps for the group: 0 none, 1 those that are not processed yet, 2 also dead letters. */
-    public static int protection(Config config) {
-        return config.keepsDeadLetters() ? 2 : bit(config.protectsEvents());
+    public static int retentionCode(Config config) {
+        return config.keepsDeadLetters() ? RETAINS_DEAD_LETTERS : booleanToByte(config.retainsUnprocessed());
     }
 
     public static Config readConfig(OperationBodyReader body) {
@@ -170,16 +177,17 @@ public final class SharedGroupOperationCodec {
         int deliveriesMax = body.getInt();
         long backoffMinMillis = body.getLong();
         long backoffMaxMillis = body.getLong();
-        int protection = body.getByte();
+        int retentionCode = body.getByte();
+        // The two remaining fields are deadLettersMax and pendingMax.
         return new Config(
                 leaseMillis,
                 deliveriesMax,
                 backoffMinMillis,
                 backoffMaxMillis,
-                protection != 0,
+                retentionCode != RETAINS_NOTHING,
                 body.getInt(),
                 body.getInt(),
-                protection == 2);
+                retentionCode == RETAINS_DEAD_LETTERS);
     }
 
     public static Start readStart(OperationBodyReader body) {
@@ -189,7 +197,7 @@ public final class SharedGroupOperationCodec {
             case START_FIRST -> new Start.First();
             case START_LAST -> new Start.Last();
             case START_AT -> new Start.At(body.getLong());
-            default -> throw unknown("start", kind);
+            default -> throw unknownCodeError("start", kind);
         };
     }
 
@@ -201,7 +209,7 @@ public final class SharedGroupOperationCodec {
             case RETRY_BACKOFF -> new Retry.Backoff();
             case RETRY_NEVER -> new Retry.Never();
             case RETRY_RELEASED -> new Retry.Released();
-            default -> throw unknown("retry", kind);
+            default -> throw unknownCodeError("retry", kind);
         };
     }
 
@@ -215,24 +223,26 @@ public final class SharedGroupOperationCodec {
                 }
                 yield new Selection.Offsets(List.copyOf(offsets));
             }
+            // Fields: reason, error substring, start and end of the dead-lettering time range.
             case SELECT_MATCHING ->
                 new Selection.Matching(body.getByte(), readBytes(body), body.getLong(), body.getLong());
-            default -> throw unknown("selection", kind);
+            default -> throw unknownCodeError("selection", kind);
         };
     }
 
-    public static RedriveAction readAction(OperationBodyReader body) {
+    public static RedriveAction readRedriveAction(OperationBodyReader body) {
         return body.getByte() != 0 ? RedriveAction.RESUME : RedriveAction.CANCEL;
     }
 
     /** Reads an encoded operation on a group. */
     static SharedGroupOperation decode(long operation) {
-        Bytes room =
-                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-        OperationBodyReader body = new OperationBodyReader().of(operation);
+        Bytes room = Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
         Bytes group = readBytes(body);
         byte type = EncodedOperation.type(operation);
         return switch (type) {
+            // Fields: config, start, entriesRead, createsRoom, groupsMax and the optional lastDeliveryNumber.
             case OperationType.SHARED_CREATE ->
                 new SharedGroupOperation.Create(
                         room,
@@ -249,9 +259,11 @@ public final class SharedGroupOperationCodec {
             case OperationType.SHARED_CONFIGURE -> new SharedGroupOperation.Configure(room, group, readConfig(body));
             case OperationType.SHARED_CREATE_CONSUMER ->
                 new SharedGroupOperation.CreateConsumer(room, group, readBytes(body), body.getInt());
+            // Fields: consumer, releasesPending, itemsMax.
             case OperationType.SHARED_DELETE_CONSUMER ->
                 new SharedGroupOperation.DeleteConsumer(
                         room, group, readBytes(body), body.getByte() != 0, body.getInt());
+            // Fields: consumer, countMax, bytesMax, noAck, leaseMillis, consumersMax.
             case OperationType.SHARED_READ ->
                 new SharedGroupOperation.Read(
                         room,
@@ -262,6 +274,7 @@ public final class SharedGroupOperationCodec {
                         body.getByte() != 0,
                         body.getLong(),
                         body.getInt());
+            // Fields: consumer, afterIdMillis, afterIdSequence, countMax, bytesMax, consumersMax.
             case OperationType.SHARED_REREAD ->
                 new SharedGroupOperation.Reread(
                         room,
@@ -284,6 +297,8 @@ public final class SharedGroupOperationCodec {
 
     private static SharedGroupOperation readClaim(byte type, Bytes room, Bytes group, OperationBodyReader body) {
         if (type == OperationType.SHARED_AUTO_CLAIM) {
+            // Fields: consumer, minIdleMillis, startIdMillis, startIdSequence, countMax, bytesMax, justIds,
+            // consumersMax.
             return new SharedGroupOperation.AutoClaim(
                     room,
                     group,
@@ -296,6 +311,8 @@ public final class SharedGroupOperationCodec {
                     body.getByte() != 0,
                     body.getInt());
         }
+        // Fields: consumer, minIdleMillis, deliveredAt, deliveryCount, force, justIds, lastIdMillis, lastIdSequence,
+        // consumersMax, ids.
         return new SharedGroupOperation.Claim(
                 room,
                 group,
@@ -320,20 +337,20 @@ public final class SharedGroupOperationCodec {
                 yield new SharedGroupOperation.Redrive(room, group, readSelection(body), itemsMax, perSecond);
             }
             case OperationType.SHARED_CONTROL_REDRIVE ->
-                new SharedGroupOperation.ControlRedrive(room, group, readAction(body));
+                new SharedGroupOperation.ControlRedrive(room, group, readRedriveAction(body));
             case OperationType.SHARED_PURGE -> {
                 long fromOffset = body.getLong();
                 int itemsMax = body.getInt();
                 yield new SharedGroupOperation.Purge(room, group, readSelection(body), fromOffset, itemsMax);
             }
-            default -> throw unknown("operation type", type);
+            default -> throw unknownCodeError("operation type", type);
         };
     }
 
     private static void writeReread(OperationWriter writer, SharedGroupOperation.Reread read) {
         writer.putBytes(read.consumer())
-                .putLong(read.afterMillis())
-                .putLong(read.afterNumber())
+                .putLong(read.afterIdMillis())
+                .putLong(read.afterIdSequence())
                 .putInt(read.countMax())
                 .putLong(read.bytesMax())
                 .putInt(read.consumersMax());
@@ -341,12 +358,12 @@ public final class SharedGroupOperationCodec {
 
     private static void writeAutoClaim(OperationWriter writer, SharedGroupOperation.AutoClaim claim) {
         writer.putBytes(claim.consumer())
-                .putLong(claim.idleMillis())
-                .putLong(claim.startMillis())
-                .putLong(claim.startNumber())
+                .putLong(claim.minIdleMillis())
+                .putLong(claim.startIdMillis())
+                .putLong(claim.startIdSequence())
                 .putInt(claim.countMax())
                 .putLong(claim.bytesMax())
-                .putByte(bit(claim.justIds()))
+                .putByte(booleanToByte(claim.justIds()))
                 .putInt(claim.consumersMax());
     }
 
@@ -362,22 +379,22 @@ public final class SharedGroupOperationCodec {
 
     private static void writeClaim(OperationWriter writer, SharedGroupOperation.Claim claim) {
         writer.putBytes(claim.consumer())
-                .putLong(claim.idleMillis())
+                .putLong(claim.minIdleMillis())
                 .putLong(claim.deliveredAt())
-                .putLong(claim.deliveries())
-                .putByte(bit(claim.force()))
-                .putByte(bit(claim.justIds()))
-                .putLong(claim.lastMillis())
-                .putLong(claim.lastNumber())
+                .putLong(claim.deliveryCount())
+                .putByte(booleanToByte(claim.force()))
+                .putByte(booleanToByte(claim.justIds()))
+                .putLong(claim.lastIdMillis())
+                .putLong(claim.lastIdSequence())
                 .putInt(claim.consumersMax());
-        claim.ids().forEach(id -> writer.putLong(id.millis()).putLong(id.number()));
+        claim.ids().forEach(id -> writer.putLong(id.millis()).putLong(id.sequence()));
     }
 
     /** Writes where a group starts to read. */
     public static void writeStart(OperationWriter writer, Start start) {
         switch (start) {
             case Start.AfterId id ->
-                writer.putByte(START_AFTER_ID).putLong(id.millis()).putLong(id.number());
+                writer.putByte(START_AFTER_ID).putLong(id.millis()).putLong(id.sequence());
             case Start.First ignored -> writer.putByte(START_FIRST);
             case Start.Last ignored -> writer.putByte(START_LAST);
             case Start.At at -> writer.putByte(START_AT).putLong(at.offset());
@@ -387,9 +404,9 @@ public final class SharedGroupOperationCodec {
     private static void writeTargets(OperationWriter writer, List<Target> targets) {
         for (Target target : targets) {
             switch (target) {
-                case Target.Id id -> writeTarget(writer, TARGET_ID, id.millis(), id.number());
+                case Target.Id id -> writeTarget(writer, TARGET_ID, id.millis(), id.sequence());
                 case Target.Delivery delivery ->
-                    writeTarget(writer, TARGET_DELIVERY, delivery.offset(), delivery.delivery());
+                    writeTarget(writer, TARGET_DELIVERY, delivery.offset(), delivery.deliveryNumber());
             }
         }
     }
@@ -416,8 +433,8 @@ public final class SharedGroupOperationCodec {
                 writer.putByte(SELECT_MATCHING)
                         .putByte(matching.reason())
                         .putBytes(matching.error())
-                        .putLong(matching.diedFrom())
-                        .putLong(matching.diedBefore());
+                        .putLong(matching.deadLetteredFrom())
+                        .putLong(matching.deadLetteredBefore());
         }
     }
 
@@ -429,7 +446,7 @@ public final class SharedGroupOperationCodec {
                     switch (kind) {
                         case TARGET_ID -> new Target.Id(body.getLong(), body.getLong());
                         case TARGET_DELIVERY -> new Target.Delivery(body.getLong(), body.getLong());
-                        default -> throw unknown("target", kind);
+                        default -> throw unknownCodeError("target", kind);
                     });
         }
         return List.copyOf(targets);
@@ -464,15 +481,15 @@ public final class SharedGroupOperationCodec {
         };
     }
 
-    private static int bit(boolean value) {
+    private static int booleanToByte(boolean value) {
         return value ? 1 : 0;
     }
 
     private static Bytes readBytes(OperationBodyReader body) {
-        return Bytes.of(body.array());
+        return Bytes.of(body.getByteArray());
     }
 
-    private static IllegalStateException unknown(String fieldName, int code) {
+    private static IllegalStateException unknownCodeError(String fieldName, int code) {
         return new IllegalStateException("unknown " + fieldName + " " + code);
     }
 }

@@ -53,14 +53,15 @@ public final class StreamEventFieldFormat {
         "data"
     };
     private static final byte[][] NAME_BYTES = new byte[NAMES.length][];
-    private static final long[] ADDRESSES = new long[NAMES.length];
+    private static final long[] NAME_ADDRESSES = new long[NAMES.length];
 
     static {
         for (int code = 0; code < NAMES.length; code++) {
             byte[] name = NAMES[code].getBytes(StandardCharsets.US_ASCII);
             NAME_BYTES[code] = name;
-            ADDRESSES[code] = Arena.global().allocate(Math.max(1, name.length)).address();
-            RawMemory.copy(name, 0, ADDRESSES[code], name.length);
+            NAME_ADDRESSES[code] =
+                    Arena.global().allocate(Math.max(1, name.length)).address();
+            RawMemory.copy(name, 0, NAME_ADDRESSES[code], name.length);
         }
     }
 
@@ -69,7 +70,7 @@ public final class StreamEventFieldFormat {
     /** The code of a name, the lowest one if there are several; 0 if it is not a well-known name. */
     public static int codeOf(long name, int length) {
         for (int code = 1; code < NAME_BYTES.length; code++) {
-            if (RawMemory.same(name, length, NAME_BYTES[code])) {
+            if (RawMemory.contentEquals(name, length, NAME_BYTES[code])) {
                 return code;
             }
         }
@@ -83,7 +84,7 @@ public final class StreamEventFieldFormat {
 
     /** The address of the name of a code; valid for the life of the process. */
     public static long nameAddress(int code) {
-        return ADDRESSES[code];
+        return NAME_ADDRESSES[code];
     }
 
     public static int nameLength(int code) {
@@ -91,7 +92,7 @@ public final class StreamEventFieldFormat {
     }
 
     /** The number of codes, which start at 0. */
-    public static int codes() {
+    public static int codeCount() {
         return NAMES.length;
     }
 
@@ -116,7 +117,7 @@ public final class StreamEventFieldFormat {
     }
 
     /** Reads a varint; its length is {@link #varintBytes}. */
-    public static int varint(long address) {
+    public static int getVarint(long address) {
         int first = RawMemory.getByte(address);
         if (first >= 0) {
             return first;
@@ -133,7 +134,7 @@ public final class StreamEventFieldFormat {
     }
 
     /** Writes a field up to its value; returns the address for the value. */
-    public static long putHead(long target, int code, long name, int nameLength, int valueLength) {
+    public static long putFieldHeader(long target, int code, long name, int nameLength, int valueLength) {
         RawMemory.putByte(target, (byte) code);
         long at = target + 1;
         if (code == 0) {

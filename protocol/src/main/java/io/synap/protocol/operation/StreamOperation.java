@@ -184,7 +184,7 @@ public sealed interface StreamOperation extends Operation {
 
     record Delete(Bytes room) implements StreamOperation {}
 
-    record Append(Bytes room, boolean create, Trim trim, List<NewEvent> events) implements StreamOperation {}
+    record Append(Bytes room, boolean createsRoom, Trim trim, List<NewEvent> events) implements StreamOperation {}
 
     record TrimRoom(Bytes room, Trim trim) implements StreamOperation {}
 
@@ -192,7 +192,8 @@ public sealed interface StreamOperation extends Operation {
     record Remove(Bytes room, List<EventId> ids) implements StreamOperation {}
 
     /** Sets the last id. An entriesAdded of -1 and a greatest removed id of 0-0 keep the current values. */
-    record SetId(Bytes room, long millis, long number, long entriesAdded, long removedMillis, long removedNumber)
+    record SetId(
+            Bytes room, long millis, long number, long entriesAdded, long maxRemovedIdMillis, long maxRemovedIdNumber)
             implements StreamOperation {}
 
     /**
@@ -202,9 +203,9 @@ public sealed interface StreamOperation extends Operation {
      * @param firstOffset the required base offset of the first in-memory chunk, which makes the operation
      *     idempotent
      * @param lastOffset the highest offset that may be sealed
-     * @param run the id of the history file
+     * @param fileId the id of the history file
      */
-    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId run)
+    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId fileId)
             implements StreamOperation {}
 
     /**
@@ -212,8 +213,8 @@ public sealed interface StreamOperation extends Operation {
      * refer to the source file.
      *
      * @param firstOffset the offset of an event in the source file that the room or a dead letter refers to
-     * @param run the id of the copy
+     * @param fileId the id of the copy
      */
-    record Reseal(Bytes room, long epoch, long firstOffset, HistoryFileId source, HistoryFileId run)
+    record Reseal(Bytes room, long epoch, long firstOffset, HistoryFileId source, HistoryFileId fileId)
             implements StreamOperation {}
 }

@@ -38,15 +38,15 @@ public final class StreamOperationCodec {
 
     private StreamOperationCodec() {}
 
-    static int lengthMax(StreamOperation operation) {
-        return encoded(operation).length();
+    static int encodedLength(StreamOperation operation) {
+        return encodeToNewWriter(operation).length();
     }
 
     static int encode(StreamOperation operation, long target) {
-        return encoded(operation).copyTo(target);
+        return encodeToNewWriter(operation).copyTo(target);
     }
 
-    private static OperationWriter encoded(StreamOperation operation) {
+    private static OperationWriter encodeToNewWriter(StreamOperation operation) {
         OperationWriter writer = new OperationWriter();
         var _ = write(operation, writer);
         return writer;
@@ -74,22 +74,22 @@ public final class StreamOperationCodec {
                         .putLong(set.millis())
                         .putLong(set.number())
                         .putLong(set.entriesAdded())
-                        .putLong(set.removedMillis())
-                        .putLong(set.removedNumber())
+                        .putLong(set.maxRemovedIdMillis())
+                        .putLong(set.maxRemovedIdNumber())
                         .putByte(FORBIDS_TRIMMED_IDS);
             case Seal seal -> {
                 writer.begin(OperationType.ROOM_SEAL, seal.room())
                         .putLong(seal.epoch())
                         .putLong(seal.firstOffset())
                         .putLong(seal.lastOffset());
-                writeFileId(seal.run(), writer);
+                writeFileId(seal.fileId(), writer);
             }
             case Reseal reseal -> {
                 writer.begin(OperationType.ROOM_RESEAL, reseal.room())
                         .putLong(reseal.epoch())
                         .putLong(reseal.firstOffset());
                 writeFileId(reseal.source(), writer);
-                writeFileId(reseal.run(), writer);
+                writeFileId(reseal.fileId(), writer);
             }
         }
         return writer.end();
@@ -116,7 +116,7 @@ public final class StreamOperationCodec {
 
     /** Whether a ROOM_CONFIGURE has the setting memoryBytes. */
     static boolean setsMemoryBytes(long operation) {
-        return (RawMemory.getByte(EncodedOperation.value(operation) + 1) & SETS_MEMORY_BYTES) != 0;
+        return (RawMemory.getByte(EncodedOperation.valueAddress(operation) + 1) & SETS_MEMORY_BYTES) != 0;
     }
 
     private static void writeFileId(HistoryFileId fileId, OperationWriter writer) {
@@ -133,7 +133,7 @@ public final class StreamOperationCodec {
     }
 
     private static void writeAppend(Append append, OperationWriter writer) {
-        writer.begin(OperationType.ROOM_APPEND, append.room()).putByte(append.create() ? 1 : 0);
+        writer.begin(OperationType.ROOM_APPEND, append.room()).putByte(append.createsRoom() ? 1 : 0);
         writeTrim(append.trim(), writer);
         writer.putInt(append.events().size());
         for (NewEvent event : append.events()) {
@@ -167,7 +167,7 @@ public final class StreamOperationCodec {
                 int code = field.text()
                         ? StreamEventFieldFormat.DATA_TEXT
                         : StreamEventFieldFormat.codeOf(nameAddress, name.length());
-                at = StreamEventFieldFormat.putHead(
+                at = StreamEventFieldFormat.putFieldHeader(
                         at, code, nameAddress, name.length(), field.value().length());
                 field.value().copyTo(at);
                 at += field.value().length();
@@ -188,19 +188,22 @@ public final class StreamOperationCodec {
     }
 
     static StreamOperation decode(long operation) {
-        Bytes room =
-                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-        OperationBodyReader body = new OperationBodyReader().of(operation);
+        Bytes room = Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> new Configure(room, Mode.of(body.getByte()), readSettings(body));
             case OperationType.ROOM_DELETE -> new StreamOperation.Delete(room);
             case OperationType.ROOM_APPEND -> new Append(room, body.getByte() != 0, readTrim(body), readEvents(body));
             case OperationType.ROOM_TRIM -> new TrimRoom(room, readTrim(body));
             case OperationType.ROOM_REMOVE -> new Remove(room, readIds(body));
+            // Fields: both halves of the last id, entriesAdded, both halves of the greatest removed id.
             case OperationType.ROOM_SET_ID ->
                 new SetId(room, body.getLong(), body.getLong(), body.getLong(), body.getLong(), body.getLong());
+            // Sealing moves events to a history file on disk. Fields: epoch, firstOffset, lastOffset, file id.
             case OperationType.ROOM_SEAL ->
                 new Seal(room, body.getLong(), body.getLong(), body.getLong(), readFileId(body));
+            // Resealing rewrites a history file. Fields: epoch, firstOffset, source file id, target file id.
             case OperationType.ROOM_RESEAL ->
                 new Reseal(room, body.getLong(), body.getLong(), readFileId(body), readFileId(body));
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
@@ -223,6 +226,7 @@ public final class StreamOperationCodec {
 
     private static Trim readTrim(OperationBodyReader body) {
         Trim.By by = Trim.By.of(body.getByte());
+        // Fields: approximate, the bound, its second half if it is an id, the maximum number of events to remove.
         return by == Trim.By.NOTHING
                 ? Trim.NONE
                 : new Trim(by, body.getByte() != 0, body.getLong(), body.getLong(), body.getLong());
@@ -230,12 +234,13 @@ public final class StreamOperationCodec {
 
     private static List<NewEvent> readEvents(OperationBodyReader body) {
         List<NewEvent> events = new ArrayList<>();
-        for (int left = body.getInt(); left > 0; left--) {
+        for (int remaining = body.getInt(); remaining > 0; remaining--) {
             EventId.Kind kind = EventId.Kind.of(body.getByte());
             long millis = kind == EventId.Kind.AUTOMATIC ? 0 : body.getLong();
             long number = kind == EventId.Kind.EXPLICIT ? body.getLong() : 0;
-            int fields = body.getInt();
-            events.add(new NewEvent(new EventId(kind, millis, number), readFields(body.bytes(), fields)));
+            int fieldCount = body.getInt();
+            events.add(
+                    new NewEvent(new EventId(kind, millis, number), readFields(body.nextBytesAddress(), fieldCount)));
         }
         return List.copyOf(events);
     }
@@ -259,13 +264,13 @@ public final class StreamOperationCodec {
     }
 
     private static Bytes readVarintPrefixedBytes(long address) {
-        int length = StreamEventFieldFormat.varint(address);
+        int length = StreamEventFieldFormat.getVarint(address);
         return Bytes.of(RawMemory.toArray(address + StreamEventFieldFormat.varintBytes(length), length));
     }
 
     private static List<EventId> readIds(OperationBodyReader body) {
         List<EventId> ids = new ArrayList<>();
-        for (int left = body.getInt(); left > 0; left--) {
+        for (int remaining = body.getInt(); remaining > 0; remaining--) {
             ids.add(new EventId(EventId.Kind.EXPLICIT, body.getLong(), body.getLong()));
         }
         return List.copyOf(ids);

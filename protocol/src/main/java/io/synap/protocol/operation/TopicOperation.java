@@ -103,7 +103,7 @@ public sealed interface TopicOperation extends Operation {
      *       generation.
      *   <li>A positive value is the generation whose assignment the member follows. The member must exist; otherwise
      *       the join fails with MEMBER_NOT_FOUND.
-     *   <li>{@link #NO_RELEASE} joins or continues as a non-cooperative member, whose revoked partitions are reassigned
+     *   <li>{@link #NON_COOPERATIVE} joins or continues as a non-cooperative member, whose revoked partitions are reassigned
      *       at once, including those that it still held.
      * </ul>
      *
@@ -111,16 +111,16 @@ public sealed interface TopicOperation extends Operation {
      */
     record Join(Bytes group, Bytes member, long sessionTimeoutMillis, long generation) implements TopicOperation {
         /** The generation value of a non-cooperative member, which does not release its partitions explicitly. */
-        public static final long NO_RELEASE = -1;
+        public static final long NON_COOPERATIVE = -1;
 
         /**
-         * Only in logs of earlier versions: like {@link #NO_RELEASE}, but an existing cooperative member stays
+         * Only in logs of earlier versions: like {@link #NON_COOPERATIVE}, but an existing cooperative member stays
          * cooperative.
          */
         public static final long UNSPECIFIED = -2;
 
         public Join(Bytes group, Bytes member, long sessionTimeoutMillis) {
-            this(group, member, sessionTimeoutMillis, NO_RELEASE);
+            this(group, member, sessionTimeoutMillis, NON_COOPERATIVE);
         }
     }
 

@@ -69,9 +69,9 @@ public final class TopicOperationCodec {
      * @throws IllegalStateException if the body does not match the operation's type
      */
     public static TopicOperation decode(long operation) {
-        Bytes name =
-                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-        OperationBodyReader body = new OperationBodyReader().of(operation);
+        Bytes name = Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
         TopicOperation decoded = decode(EncodedOperation.type(operation), name, body);
         if (body.hasMore()) {
             throw new IllegalStateException("a body is longer than its operation");
@@ -83,6 +83,7 @@ public final class TopicOperationCodec {
         return switch (type) {
             case OperationType.TOPIC_CREATE -> new TopicOperation.CreateTopic(name, body.getInt());
             case OperationType.TOPIC_DELETE -> new TopicOperation.DeleteTopic(name);
+            // Fields: source type, source name, partition count, assignment strategy, session timeout.
             case OperationType.TOPIC_GROUP_CREATE ->
                 new TopicOperation.CreateGroup(
                         name,
@@ -92,6 +93,7 @@ public final class TopicOperationCodec {
                         Strategy.of(body.getByte()),
                         body.getLong());
             case OperationType.TOPIC_GROUP_DELETE -> new TopicOperation.DeleteGroup(name);
+            // Fields: member, session timeout and the optional generation.
             case OperationType.TOPIC_GROUP_JOIN ->
                 new TopicOperation.Join(
                         name,
@@ -100,6 +102,7 @@ public final class TopicOperationCodec {
                         body.hasMore() ? body.getLong() : TopicOperation.Join.UNSPECIFIED);
             case OperationType.TOPIC_GROUP_LEAVE -> new TopicOperation.Leave(name, readBytes(body));
             case OperationType.TOPIC_GROUP_HEARTBEAT -> new TopicOperation.Heartbeat(name, readBytes(body));
+            // Fields: member, generation, offsets.
             case OperationType.TOPIC_GROUP_COMMIT ->
                 new TopicOperation.Commit(name, readBytes(body), body.getLong(), readOffsets(body));
             case OperationType.TOPIC_GROUP_RESET -> new TopicOperation.ResetOffsets(name, readOffsets(body));
@@ -109,7 +112,7 @@ public final class TopicOperationCodec {
     }
 
     private static Bytes readBytes(OperationBodyReader body) {
-        return Bytes.of(body.array());
+        return Bytes.of(body.getByteArray());
     }
 
     private static long writeOffsetsAndEnd(OperationWriter writer, List<PartitionOffset> offsets) {

@@ -43,8 +43,10 @@ final class DoubleDigits {
         int scale = 1300;
         for (int i = 0; i < POWER_SIGNIFICANDS.length; i++) {
             int power = POWER_FIRST + i * POWER_STEP;
-            BigInteger size = BigInteger.TEN.pow(Math.abs(power));
-            BigInteger scaled = power < 0 ? BigInteger.ONE.shiftLeft(scale).divide(size) : size.shiftLeft(scale);
+            BigInteger powerMagnitude = BigInteger.TEN.pow(Math.abs(power));
+            BigInteger scaled = power < 0
+                    ? BigInteger.ONE.shiftLeft(scale).divide(powerMagnitude)
+                    : powerMagnitude.shiftLeft(scale);
             int excess = scaled.bitLength() - Long.SIZE;
             POWER_SIGNIFICANDS[i] = scaled.shiftRight(excess).longValue() + (scaled.testBit(excess - 1) ? 1 : 0);
             POWER_EXPONENTS[i] = excess - scale;
@@ -113,12 +115,12 @@ final class DoubleDigits {
         long fixedPointOne = 1L << point;
         long fraction = upper & (fixedPointOne - 1);
         // First try to cut within the integer part, starting with the shortest result.
-        for (int droppedDigits = RespText.length(integerPart) - 1; droppedDigits >= 0; droppedDigits--) {
+        for (int droppedDigits = RespText.decimalLength(integerPart) - 1; droppedDigits >= 0; droppedDigits--) {
             long dropped = ((integerPart % POWERS_OF_TEN[droppedDigits]) << point) + fraction;
             if (Long.compareUnsigned(dropped, width) <= 0) {
                 long digits = integerPart / POWERS_OF_TEN[droppedDigits]
                         - roundingSteps(dropped, POWERS_OF_TEN[droppedDigits] << point, width, distance);
-                return putDigits(target, digits, exponent + droppedDigits);
+                return putPlainOrScientific(target, digits, exponent + droppedDigits);
             }
         }
         long digits = integerPart;
@@ -131,7 +133,7 @@ final class DoubleDigits {
         } while (Long.compareUnsigned(fraction, width * POWERS_OF_TEN[places]) >= 0);
         digits -=
                 roundingSteps(fraction, fixedPointOne, width * POWERS_OF_TEN[places], distance * POWERS_OF_TEN[places]);
-        return putDigits(target, digits, exponent - places);
+        return putPlainOrScientific(target, digits, exponent - places);
     }
 
     /**
@@ -158,8 +160,8 @@ final class DoubleDigits {
     }
 
     /** Writes {@code digits * 10^exponent}, in scientific notation where Redis uses it. */
-    private static long putDigits(long target, long digits, int exponent) {
-        int count = RespText.length(digits);
+    private static long putPlainOrScientific(long target, long digits, int exponent) {
+        int count = RespText.decimalLength(digits);
         int scientificExponent = count + exponent - 1;
         // As in Redis' fpconv_dtoa, plain notation is for integers with at most seven trailing zeros, and for fractions
         // with at most six decimal places or a scientific exponent from -3 to 3.

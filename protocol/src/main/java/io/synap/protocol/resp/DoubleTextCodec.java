@@ -84,20 +84,20 @@ public final class DoubleTextCodec {
                 || RespText.equalsIgnoreCase(address + start, length - start, "INFINITY")) {
             return sign * Double.POSITIVE_INFINITY;
         }
-        return length > TEXT_BYTES_MAX ? Double.NaN : parseSlowPath(text(address, length), saturates);
+        return length > TEXT_BYTES_MAX ? Double.NaN : parseSlowPath(readLatin1(address, length), saturates);
     }
 
     private static double parseSlowPath(String text, boolean saturates) {
         Matcher parts = DECIMAL.matcher(text);
-        String complete = text;
+        String javaLiteral = text;
         if (!parts.matches()) {
             if (!parts.usePattern(HEXADECIMAL).matches()) {
                 return Double.NaN;
             }
             // Java requires a binary exponent in a hexadecimal number.
-            complete = parts.group(2) == null ? text + "p0" : text;
+            javaLiteral = parts.group(2) == null ? text + "p0" : text;
         }
-        double number = Double.parseDouble(complete);
+        double number = Double.parseDouble(javaLiteral);
         boolean isOutOfRange = Double.isInfinite(number)
                 || (number == 0 && parts.group(1).chars().anyMatch(digit -> digit > '0'));
         return isOutOfRange && !saturates ? Double.NaN : number;
@@ -119,16 +119,16 @@ public final class DoubleTextCodec {
     }
 
     /** Returns the text that {@link #put} writes. */
-    public static String of(double number) {
+    public static String format(double number) {
         NativeBuffer buffer = new NativeBuffer(BYTES_MAX);
         try {
-            return text(buffer.address(), (int) (put(buffer.address(), number) - buffer.address()));
+            return readLatin1(buffer.address(), (int) (put(buffer.address(), number) - buffer.address()));
         } finally {
             Reference.reachabilityFence(buffer);
         }
     }
 
-    private static String text(long address, int length) {
+    private static String readLatin1(long address, int length) {
         return new String(RawMemory.toArray(address, length), StandardCharsets.ISO_8859_1);
     }
 }

@@ -71,7 +71,7 @@ public final class Glob {
      * Creates a glob that matches a client's pattern against stored names. A match takes linear time, or throws
      * INVALID_ARGUMENT.
      */
-    public static Glob forScan(byte[] pattern) {
+    public static Glob withComplexityLimit(byte[] pattern) {
         return new Glob(pattern, SCAN_PASSES_MAX);
     }
 
@@ -108,9 +108,9 @@ public final class Glob {
      *
      * @param members receives the bytes that the class lists, indexed from {@link Byte#MIN_VALUE}
      */
-    private static int readClass(byte[] pattern, int bracket, byte textByte, @Nullable BitSet members) {
+    private static int matchCharacterClass(byte[] pattern, int bracket, byte textByte, @Nullable BitSet members) {
         boolean negated = isNegated(pattern, bracket);
-        boolean found = false;
+        boolean isListed = false;
         int index = bracket + (negated ? 2 : 1);
         for (; index < pattern.length && pattern[index] != ']'; index++) {
             byte first = pattern[index];
@@ -121,23 +121,23 @@ public final class Glob {
             }
             int low = Math.min(first, pattern[index]);
             int high = Math.max(first, pattern[index]);
-            found |= textByte >= low && textByte <= high;
+            isListed |= textByte >= low && textByte <= high;
             if (members != null) {
                 members.set(low - Byte.MIN_VALUE, high - Byte.MIN_VALUE + 1);
             }
         }
         int end = Math.min(index + 1, pattern.length);
-        return found == negated ? -end : end;
+        return isListed == negated ? -end : end;
     }
 
-    private static int readClass(byte[] pattern, int bracket, BitSet members) {
-        return Math.abs(readClass(pattern, bracket, (byte) 0, members));
+    private static int collectClassMembers(byte[] pattern, int bracket, BitSet members) {
+        return Math.abs(matchCharacterClass(pattern, bracket, (byte) 0, members));
     }
 
     /** Copies a character class, deduplicating a long one, and returns the position after it. */
     private static int copyClass(byte[] pattern, int bracket, ByteBuffer out) {
         BitSet members = new BitSet(256);
-        int end = readClass(pattern, bracket, members);
+        int end = collectClassMembers(pattern, bracket, members);
         if (end - bracket <= CLASS_BYTES_MAX) {
             out.put(pattern, bracket, end - bracket);
         } else {
@@ -149,7 +149,7 @@ public final class Glob {
     }
 
     /** Returns whether the pattern has no special characters other than stars. */
-    public boolean hasOnlyStars() {
+    public boolean hasOnlyStarWildcards() {
         for (byte value : pattern) {
             if (value == '?' || value == '[' || value == '\\') {
                 return false;
@@ -159,7 +159,7 @@ public final class Glob {
     }
 
     /** Returns the literal prefix before the first special character. Every matching text starts with it. */
-    public byte[] prefix() {
+    public byte[] literalPrefix() {
         int end = 0;
         while (end < pattern.length && "*?[\\".indexOf(pattern[end]) < 0) {
             end++;
@@ -251,7 +251,9 @@ public final class Glob {
             long symbolsBeforeStar = 0;
             long lastSymbolBit = 0;
             for (long bit = 1; bit != 0 && index < pattern.length; bit <<= 1) {
-                for (index = addSymbol(index, bit, masks); index < pattern.length && pattern[index] == '*'; index++) {
+                for (index = addSymbolToMasks(index, bit, masks);
+                        index < pattern.length && pattern[index] == '*';
+                        index++) {
                     symbolsBeforeStar |= bit;
                 }
                 lastSymbolBit = bit;
@@ -284,14 +286,14 @@ public final class Glob {
     }
 
     /** Sets a bit in the mask of each byte that a symbol matches, and returns the position after the symbol. */
-    private int addSymbol(int index, long bit, long[] masks) {
+    private int addSymbolToMasks(int index, long bit, long[] masks) {
         if (pattern[index] != '?' && pattern[index] != '[') {
             int end = endOfSymbol(index);
             masks[pattern[end - 1] - Byte.MIN_VALUE] |= bit;
             return end;
         }
         BitSet members = new BitSet(256);
-        int end = pattern[index] == '?' ? index + 1 : readClass(pattern, index, members);
+        int end = pattern[index] == '?' ? index + 1 : collectClassMembers(pattern, index, members);
         // A question mark acts as a negated empty class.
         boolean negated = pattern[index] == '?' || isNegated(pattern, index);
         for (int value = 0; value < masks.length; value++) {
@@ -304,7 +306,7 @@ public final class Glob {
     private int matchSymbol(int index, byte textByte) {
         return switch (pattern[index]) {
             case '?' -> index + 1;
-            case '[' -> readClass(pattern, index, textByte, null);
+            case '[' -> matchCharacterClass(pattern, index, textByte, null);
             case '\\' -> {
                 int end = Math.min(index + 2, pattern.length);
                 yield pattern[end - 1] == textByte ? end : -end;

@@ -41,8 +41,8 @@ final class InlineCommandSplitter {
                     return -1;
                 }
                 target = character == '"'
-                        ? unescapeDouble(position + 1, close, target)
-                        : unescapeSingle(position + 1, close, target);
+                        ? unescapeDoubleQuoted(position + 1, close, target)
+                        : unescapeSingleQuoted(position + 1, close, target);
                 position = close + 1;
                 break;
             }
@@ -82,7 +82,7 @@ final class InlineCommandSplitter {
         return -1;
     }
 
-    private static long unescapeDouble(long from, long to, long into) {
+    private static long unescapeDoubleQuoted(long from, long to, long into) {
         long target = into;
         long position = from;
         while (position < to) {
@@ -104,7 +104,7 @@ final class InlineCommandSplitter {
         return target;
     }
 
-    private static long unescapeSingle(long from, long to, long into) {
+    private static long unescapeSingleQuoted(long from, long to, long into) {
         long target = into;
         long position = from;
         while (position < to) {

@@ -49,7 +49,7 @@ public final class RespArguments {
     }
 
     /** Returns the total size in bytes of the arguments from index {@code first} on. */
-    public long bytesFrom(int first) {
+    public long totalLengthFrom(int first) {
         long bytes = 0;
         for (int i = first; i < count; i++) {
             bytes += length(i);
@@ -58,7 +58,7 @@ public final class RespArguments {
     }
 
     /** The heap memory of the ranges if there are very many arguments; 0 for normal requests. */
-    public long heapBytes() {
+    public long oversizedRangeArrayBytes() {
         return ranges.length <= RETAINED_LENGTH_MAX ? 0 : (long) ranges.length * Integer.BYTES;
     }
 
@@ -73,7 +73,7 @@ public final class RespArguments {
     }
 
     /** The start of an argument as a string. */
-    public String latin1(int index, int lengthMax) {
+    public String latin1Prefix(int index, int lengthMax) {
         byte[] beginning = RawMemory.toArray(address(index), Math.min(length(index), lengthMax));
         return new String(beginning, StandardCharsets.ISO_8859_1);
     }
@@ -81,7 +81,7 @@ public final class RespArguments {
     /** A copy that has its own memory. */
     public RespArguments copy() {
         RespArguments copy = new RespArguments();
-        copy.memory = new NativeBuffer(Math.toIntExact(bytesFrom(0)));
+        copy.memory = new NativeBuffer(Math.toIntExact(totalLengthFrom(0)));
         copy.base = copy.memory.address();
         long offset = 0;
         for (int i = 0; i < count; i++) {
@@ -95,10 +95,10 @@ public final class RespArguments {
     /**
      * Copies an argument to the heap.
      *
-     * @throws SynapException LIMIT_REACHED, see {@link #countCopy}
+     * @throws SynapException LIMIT_REACHED, see {@link #chargeHeapCopy}
      */
     public byte[] bytes(int index) {
-        countCopy(index);
+        chargeHeapCopy(index);
         return RawMemory.toArray(address(index), length(index));
     }
 
@@ -108,7 +108,7 @@ public final class RespArguments {
      *
      * @throws SynapException LIMIT_REACHED if the limit is exceeded
      */
-    public void countCopy(int index) {
+    public void chargeHeapCopy(int index) {
         copiedBytes += COPY_OVERHEAD_BYTES + (long) length(index);
         if (copiedBytes > COPIED_BYTES_MAX) {
             throw new SynapException(
@@ -119,13 +119,13 @@ public final class RespArguments {
     }
 
     /** Resets the count of copied bytes, before each attempt to execute the command. */
-    public void resetCopies() {
+    public void resetCopiedBytes() {
         copiedBytes = 0;
     }
 
     /** Removes all arguments. */
     public void clear() {
-        resetCopies();
+        resetCopiedBytes();
         count = 0;
         if (ranges.length > RETAINED_LENGTH_MAX) {
             ranges = new int[32];

@@ -17,7 +17,7 @@ import io.synap.protocol.memory.RawMemory;
  *
  * <p>If a request is incomplete, the next call resumes where parsing stopped. The owner may move the bytes between
  * calls, because the parser keeps only offsets from the start of the request. The {@link RespArguments} point into the
- * input, and are valid until the next call. An owner that cannot execute a complete request yet calls {@link #hold},
+ * input, and are valid until the next call. An owner that cannot execute a complete request yet calls {@link #keepRequestForRetry},
  * and gets the same request again.
  *
  * <p>The parser throws if a request is malformed, exceeds its {@link RespLimits}, or is HTTP or TLS. It cannot
@@ -115,7 +115,7 @@ public final class RespParser {
     }
 
     /** Keeps the complete request, so that the next call of {@link #parse} returns it again. */
-    public void hold() {
+    public void keepRequestForRetry() {
         state = State.HELD;
     }
 
@@ -146,13 +146,13 @@ public final class RespParser {
 
     /** Parses the line with the argument count. Returns false if the line is incomplete. */
     private boolean parseArgumentCount(long start, long end) {
-        long count = parseShortHeader(start, end, '*');
+        long count = tryParseShortHeader(start, end, '*');
         if (count < 0) {
             int lineEnd = findLineEnd(start, end, "too big mbulk count string");
             if (lineEnd < 0) {
                 return false;
             }
-            count = parseNumber(start + 1, start + lineEnd);
+            count = parseNumberOrMax(start + 1, start + lineEnd);
             position = lineEnd + 2;
         }
         if (count > limits.argumentsMax()) {
@@ -165,7 +165,7 @@ public final class RespParser {
 
     /** Parses the line with an argument's length. Returns false if the line is incomplete. */
     private boolean parseBulkLength(long start, long end) {
-        long length = parseShortHeader(start, end, '$');
+        long length = tryParseShortHeader(start, end, '$');
         if (length < 0) {
             int lineEnd = findLineEnd(start, end, "too big bulk count string");
             if (lineEnd < 0) {
@@ -176,7 +176,7 @@ public final class RespParser {
                 char shown = first == '\r' || first == '\n' ? ' ' : (char) (first & 0xff);
                 throw malformed("expected '$', got '" + shown + "'");
             }
-            length = parseNumber(start + position + 1, start + lineEnd);
+            length = parseNumberOrMax(start + position + 1, start + lineEnd);
             position = lineEnd + 2;
         }
         if (length < 0 || length > limits.bulkBytesMax()) {
@@ -192,7 +192,7 @@ public final class RespParser {
     /**
      * Fast path for a header line whose number is between 1 and 99. Returns -1 and consumes nothing for any other line.
      */
-    private int parseShortHeader(long start, long end, char prefix) {
+    private int tryParseShortHeader(long start, long end, char prefix) {
         if (end - start - position < SHORT_LINE_BYTES_MAX) {
             return -1;
         }
@@ -231,7 +231,7 @@ public final class RespParser {
     }
 
     /** A line's number; if it is not a number, a value larger than any limit. */
-    private static long parseNumber(long from, long to) {
+    private static long parseNumberOrMax(long from, long to) {
         int length = (int) (to - from);
         return RespText.isLong(from, length) ? RespText.toLong(from, length) : Long.MAX_VALUE;
     }

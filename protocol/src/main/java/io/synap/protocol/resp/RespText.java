@@ -7,14 +7,14 @@ public final class RespText {
     /** The maximum number of characters of a 64-bit integer. */
     public static final int LONG_DIGITS_MAX = 20;
 
-    private static final byte[] DIGIT_PAIRS = pairs();
+    private static final byte[] DIGIT_PAIRS = buildDigitPairs();
     /** At index n the smallest number with more than n digits; 0 counts as having one digit. */
-    private static final long[] DIGIT_THRESHOLDS = powersOfTen();
+    private static final long[] DIGIT_THRESHOLDS = buildDigitThresholds();
 
     private RespText() {}
 
     /** The number of characters of a number. */
-    public static int length(long value) {
+    public static int decimalLength(long value) {
         if (value == Long.MIN_VALUE) {
             return LONG_DIGITS_MAX;
         }
@@ -32,7 +32,7 @@ public final class RespText {
             RawMemory.putByte(target, (byte) ('0' + value));
             return target + 1;
         }
-        int length = length(value);
+        int length = decimalLength(value);
         long position = target + length;
         // Compute with negative numbers, because Long.MIN_VALUE has no positive counterpart.
         long rest = value < 0 ? value : -value;
@@ -80,23 +80,23 @@ public final class RespText {
         if (length == 0 || length > LONG_DIGITS_MAX) {
             return false;
         }
-        int i = RawMemory.getByte(address) == '-' ? 1 : 0;
-        if (i == length) {
+        int signLength = RawMemory.getByte(address) == '-' ? 1 : 0;
+        if (signLength == length) {
             return false;
         }
-        int first = RawMemory.getByte(address + i);
+        int first = RawMemory.getByte(address + signLength);
         if (first == '0') {
             return length == 1;
         }
         long negated = 0;
-        for (int position = i; position < length; position++) {
+        for (int position = signLength; position < length; position++) {
             int digit = RawMemory.getByte(address + position) - '0';
             if (digit < 0 || digit > 9 || negated < (Long.MIN_VALUE + digit) / 10) {
                 return false;
             }
             negated = negated * 10 - digit;
         }
-        return i == 1 || negated != Long.MIN_VALUE;
+        return signLength == 1 || negated != Long.MIN_VALUE;
     }
 
     /** Parses an integer for which {@link #isLong} returned true. */
@@ -127,7 +127,7 @@ public final class RespText {
         return letter >= 'a' && letter <= 'z' ? letter - 32 : letter & 0xff;
     }
 
-    private static long[] powersOfTen() {
+    private static long[] buildDigitThresholds() {
         long[] powers = new long[LONG_DIGITS_MAX - 1];
         for (int i = 1; i < powers.length; i++) {
             powers[i] = i == 1 ? 10 : 10 * powers[i - 1];
@@ -135,7 +135,7 @@ public final class RespText {
         return powers;
     }
 
-    private static byte[] pairs() {
+    private static byte[] buildDigitPairs() {
         byte[] pairs = new byte[200];
         for (int i = 0; i < 100; i++) {
             pairs[2 * i] = (byte) ('0' + i / 10);

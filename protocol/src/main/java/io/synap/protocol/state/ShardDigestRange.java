@@ -24,7 +24,7 @@ public record ShardDigestRange(long seed, int bits, long round) {
      * Returns the range for a round. The part count is the smallest power of two that keeps an average part below
      * {@link #PART_KEYS_MAX} and {@link #PART_BYTES_MAX}.
      */
-    public static ShardDigestRange of(long seed, long keys, long bytes, long round) {
+    public static ShardDigestRange forRound(long seed, long keys, long bytes, long round) {
         return new ShardDigestRange(
                 seed,
                 Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / PART_KEYS_MAX, bytes / PART_BYTES_MAX)),
@@ -43,16 +43,16 @@ public record ShardDigestRange(long seed, int bits, long round) {
         return bits == 0 || (hash ^ firstHash()) >>> (64 - bits) == 0;
     }
 
-    /** Returns the first list index in this part. The others follow at intervals of {@link #step}. */
-    public int firstIndex() {
-        return (int) (round & (step() - 1));
+    /** Returns the first list index in this part. The others follow at intervals of {@link #partCount}. */
+    public int firstListIndex() {
+        return (int) (round & (partCount() - 1));
     }
 
-    public int step() {
+    public int partCount() {
         return 1 << bits;
     }
 
-    public boolean contains(long number) {
+    public boolean containsItem(long number) {
         return blocksToSkip(number) == 0;
     }
 
@@ -60,7 +60,7 @@ public record ShardDigestRange(long seed, int bits, long round) {
      * Returns the number of blocks from the item's block to the next block of this part; 0 if the item is in this part.
      */
     private long blocksToSkip(long number) {
-        return (round - (number >>> BLOCK_BITS)) & (step() - 1);
+        return (round - (number >>> BLOCK_BITS)) & (partCount() - 1);
     }
 
     /**
@@ -68,9 +68,9 @@ public record ShardDigestRange(long seed, int bits, long round) {
      *
      * @param ceiling returns the first existing item number that is at least its argument
      */
-    public long next(long from, LongUnaryOperator ceiling) {
+    public long firstItemAtOrAfter(long from, LongUnaryOperator ceiling) {
         long number = ceiling.applyAsLong(from);
-        while (number >= 0 && !contains(number)) {
+        while (number >= 0 && !containsItem(number)) {
             number = ceiling.applyAsLong(((number >>> BLOCK_BITS) + blocksToSkip(number)) << BLOCK_BITS);
         }
         return number;

@@ -7,10 +7,9 @@ import java.util.List;
  *
  * @param group the other shard group that owns the shard or is receiving it; 0 if the shard is served locally, see
  *     {@link #isSuperseded}
- * @param moves the number of migrations of the shard so far. It acts as an epoch: the record with the higher number
- *     wins
+ * @param epoch the number of migrations of the shard so far; the record with the higher epoch wins
  */
-public record ShardPlacement(State state, int group, long moves) {
+public record ShardPlacement(State state, int group, long epoch) {
 
     /** The placement of a shard that has never migrated. */
     public static final ShardPlacement INITIAL = new ShardPlacement(State.SERVED, 0, 0);

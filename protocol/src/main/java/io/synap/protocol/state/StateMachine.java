@@ -15,7 +15,7 @@ public interface StateMachine {
      * Returns the sequence for metrics. Unlike {@link #sequence}, it does not wait for a long script, and includes the
      * script's unlogged operations.
      */
-    default long appliedSequence(int shard) {
+    default long sequenceForMetrics(int shard) {
         return sequence(shard);
     }
 
@@ -28,7 +28,7 @@ public interface StateMachine {
      *
      * @throws IllegalStateException if the sequence does not follow, or the operation is rejected
      */
-    void replay(int shard, long sequence, long time, long operation);
+    void replay(int shard, long sequence, long time, long operationAddress);
 
     /** Sets where the fields of sealed events are stored, before anything is restored or replayed. A state without rooms ignores it. */
     default void useHistoryFileStore(HistoryFileStore store) {}
@@ -45,5 +45,5 @@ public interface StateMachine {
     void restoreItems(int shard, long address, long length);
 
     /** Completes a restore: the shard continues from this sequence and time. */
-    void restoreEnd(int shard, long sequence, long time);
+    void completeRestore(int shard, long sequence, long time);
 }

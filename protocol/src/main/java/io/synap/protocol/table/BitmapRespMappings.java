@@ -44,7 +44,7 @@ final class BitmapRespMappings {
                     "With json each element is its JSON text, also a string or an array of numbers.",
                     "auto",
                     "json")
-            .orElse("auto");
+            .withDefault("auto");
     private static final Argument SOURCES =
             RespArgumentType.KEYS.named("sources", "The keys to add to the destination.");
     private static final Result POSITION = RespReplyConversion.POSITION.named(
@@ -58,47 +58,47 @@ final class BitmapRespMappings {
                     + " (wrap, sat, fail).");
     private static final Result RESULTS = RespReplyConversion.VALUES.named(
             "results", "The result of each operation; null after an overflow with fail.");
-    private static final Part RANGE = ifGiven(START.orElse("0"), END.orElse("-1"), UNIT.orElse("bit"));
+    private static final Part RANGE = ifGiven(START.withDefault("0"), END.withDefault("-1"), UNIT.withDefault("bit"));
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("hyperloglog.pfadd", "PFADD", KEY, ifGiven(ELEMENTS), new RespCommandMapping.Modifier(ELEMENT_TYPE))
                     .then(ifGiven(word("EXPIRE"), KEY, TTL_SECS))
                     .then(ifGiven(word("PEXPIRE"), KEY, TTL_MS))
                     .returns(ADDED, echo(KEY))
-                    .at(post("/api/v1/hyperloglogs/{key}"))
-                    .at(post("/hyperloglog/{key}/pfadd").compatible()),
+                    .route(post("/api/v1/hyperloglogs/{key}"))
+                    .route(post("/hyperloglog/{key}/pfadd").compatible()),
             mapping("hyperloglog.pfcount", "PFCOUNT", KEY, ifGiven(KEYS))
                     .returns(COUNT, echo(KEY))
-                    .at(get("/api/v1/hyperloglogs/{key}"))
-                    .at(get("/hyperloglog/{key}/pfcount").compatible()),
+                    .route(get("/api/v1/hyperloglogs/{key}"))
+                    .route(get("/hyperloglog/{key}/pfcount").compatible()),
             mapping("hyperloglog.pfmerge", "PFMERGE", DESTINATION, SOURCES)
                     .then(word("PFCOUNT"), DESTINATION)
                     .returns(COUNT, echo(DESTINATION))
-                    .at(post("/hyperloglog/{destination}/pfmerge").compatible()),
+                    .route(post("/hyperloglog/{destination}/pfmerge").compatible()),
             mapping("bitmap.setbit", "SETBIT", KEY, OFFSET, VALUE)
                     .returns(
                             RespReplyConversion.INTEGER.named("old_value", "The previous bit."),
                             echo(KEY),
                             echo(OFFSET))
-                    .at(put("/api/v1/bitmaps/{key}/bits/{offset}"))
-                    .at(post("/bitmap/{key}/setbit").compatible()),
+                    .route(put("/api/v1/bitmaps/{key}/bits/{offset}"))
+                    .route(post("/bitmap/{key}/setbit").compatible()),
             mapping("bitmap.getbit", "GETBIT", KEY, OFFSET)
                     .returns(RespReplyConversion.INTEGER.named("value", "The bit: 0 or 1."), echo(KEY), echo(OFFSET))
-                    .at(get("/api/v1/bitmaps/{key}/bits/{offset}"))
-                    .at(get("/bitmap/{key}/getbit/{offset}").compatible()),
+                    .route(get("/api/v1/bitmaps/{key}/bits/{offset}"))
+                    .route(get("/bitmap/{key}/getbit/{offset}").compatible()),
             mapping("bitmap.bitcount", "BITCOUNT", KEY, RANGE)
                     .returns(RespReplyConversion.INTEGER.named("count", "The number of bits that are 1."), echo(KEY))
-                    .at(get("/api/v1/bitmaps/{key}"))
-                    .at(get("/bitmap/{key}/bitcount").compatible()),
+                    .route(get("/api/v1/bitmaps/{key}"))
+                    .route(get("/bitmap/{key}/bitcount").compatible()),
             mapping("bitmap.bitpos", "BITPOS", KEY, VALUE, RANGE)
                     .returns(POSITION, echo(KEY))
-                    .at(get("/bitmap/{key}/bitpos").compatible()),
+                    .route(get("/bitmap/{key}/bitpos").compatible()),
             mapping("bitmap.bitop", "BITOP", OPERATION, DESTINATION, SOURCE_KEYS)
                     .returns(LENGTH, echo(DESTINATION))
-                    .at(post("/bitmap/{destination}/bitop").compatible()),
+                    .route(post("/bitmap/{destination}/bitop").compatible()),
             mapping("bitmap.bitfield", "BITFIELD", KEY, OPERATIONS)
                     .returns(RESULTS, echo(KEY))
-                    .at(post("/bitmap/{key}/bitfield").compatible()));
+                    .route(post("/bitmap/{key}/bitfield").compatible()));
 
     private BitmapRespMappings() {}
 }

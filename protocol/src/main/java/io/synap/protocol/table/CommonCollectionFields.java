@@ -33,7 +33,7 @@ final class CommonCollectionFields {
     static final Argument CH = RespArgumentType.FLAG.named("ch", "Also count the members that were updated.");
 
     static final List<Part> SCAN_OPTIONS =
-            List.of(CURSOR.orElse("0"), option("MATCH", PATTERN), word("COUNT"), LIMIT.orElse("100"));
+            List.of(CURSOR.withDefault("0"), option("MATCH", PATTERN), word("COUNT"), LIMIT.withDefault("100"));
 
     static final Result SUCCESS = RespReplyConversion.TRUE.named("success", "Whether the command succeeded.");
     static final Result ADDED = RespReplyConversion.INTEGER.named("added", "How many were added.");

@@ -74,17 +74,17 @@ final class GeoRespMappings {
     static final List<RespCommandMapping> ALL = List.of(
             mapping("geospatial.geoadd", "GEOADD", KEY, NX, XX, CH, LOCATIONS)
                     .returns(ADDED, echo(KEY))
-                    .at(post("/api/v1/geo/{key}/members"))
-                    .at(post("/geospatial/{key}/geoadd").compatible()),
+                    .route(post("/api/v1/geo/{key}/members"))
+                    .route(post("/geospatial/{key}/geoadd").compatible()),
             mapping("geospatial.geopos", "GEOPOS", KEY, MEMBERS)
                     .returns(COORDINATES, echo(KEY))
-                    .at(post("/geospatial/{key}/geopos").compatible()),
+                    .route(post("/geospatial/{key}/geopos").compatible()),
             mapping("geospatial.geohash", "GEOHASH", KEY, MEMBERS)
                     .returns(GEOHASHES, echo(KEY))
-                    .at(post("/geospatial/{key}/geohash").compatible()),
-            mapping("geospatial.geodist", "GEODIST", KEY, MEMBER1, MEMBER2, UNIT.orElse("m"))
+                    .route(post("/geospatial/{key}/geohash").compatible()),
+            mapping("geospatial.geodist", "GEODIST", KEY, MEMBER1, MEMBER2, UNIT.withDefault("m"))
                     .returns(DISTANCE, echo(KEY), echo(MEMBER1), echo(MEMBER2), echo(UNIT))
-                    .at(get("/geospatial/{key}/geodist/{member1}/{member2}").compatible()),
+                    .route(get("/geospatial/{key}/geodist/{member1}/{member2}").compatible()),
             mapping(
                             "geospatial.georadius",
                             "GEORADIUS_RO",
@@ -92,14 +92,14 @@ final class GeoRespMappings {
                             CENTER_LON.alias("lon"),
                             CENTER_LAT.alias("lat"),
                             RADIUS,
-                            UNIT.orElse("m"))
-                    .and(SEARCH_OPTIONS)
+                            UNIT.withDefault("m"))
+                    .appendArguments(SEARCH_OPTIONS)
                     .returns(RESULTS, echo(KEY))
-                    .at(get("/geospatial/{key}/georadius").compatible()),
-            mapping("geospatial.georadiusbymember", "GEORADIUSBYMEMBER_RO", KEY, MEMBER, RADIUS, UNIT.orElse("m"))
-                    .and(SEARCH_OPTIONS)
+                    .route(get("/geospatial/{key}/georadius").compatible()),
+            mapping("geospatial.georadiusbymember", "GEORADIUSBYMEMBER_RO", KEY, MEMBER, RADIUS, UNIT.withDefault("m"))
+                    .appendArguments(SEARCH_OPTIONS)
                     .returns(RESULTS, echo(KEY))
-                    .at(get("/geospatial/{key}/georadiusbymember/{member}").compatible()),
+                    .route(get("/geospatial/{key}/georadiusbymember/{member}").compatible()),
             mapping(
                             "geospatial.geosearch",
                             "GEOSEARCH",
@@ -110,10 +110,10 @@ final class GeoRespMappings {
                             option("FROMLONLAT", FROM_LONLAT),
                             option("BYRADIUS", BY_RADIUS),
                             option("BYBOX", BY_BOX))
-                    .and(SEARCH_OPTIONS)
+                    .appendArguments(SEARCH_OPTIONS)
                     .returns(RESULTS, echo(KEY))
-                    .at(post("/api/v1/geo/{key}/search"))
-                    .at(post("/geospatial/{key}/geosearch").compatible()));
+                    .route(post("/api/v1/geo/{key}/search"))
+                    .route(post("/geospatial/{key}/geosearch").compatible()));
 
     private GeoRespMappings() {}
 }

@@ -85,26 +85,26 @@ final class HashRespMappings {
     static final List<RespCommandMapping> ALL = List.of(
             mapping("hash.set", "HSET", KEY, FIELD, VALUE)
                     .returns(CREATED, SUCCESS, echo(KEY), echo(FIELD))
-                    .at(put("/api/v1/hashes/{key}/fields/{field}"))
-                    .at(post("/hash/{key}/set").compatible()),
+                    .route(put("/api/v1/hashes/{key}/fields/{field}"))
+                    .route(post("/hash/{key}/set").compatible()),
             mapping("hash.setnx", "HSETNX", KEY, FIELD, VALUE)
                     .returns(CREATED, echo(KEY), echo(FIELD))
-                    .at(post("/hash/{key}/setnx").compatible()),
+                    .route(post("/hash/{key}/setnx").compatible()),
             mapping("hash.mset", "HSET", KEY, ENTRIES)
                     .returns(ADDED, SUCCESS, echo(KEY))
-                    .at(patch("/api/v1/hashes/{key}"))
-                    .at(post("/hash/{key}/mset").compatible()),
+                    .route(patch("/api/v1/hashes/{key}"))
+                    .route(post("/hash/{key}/mset").compatible()),
             mapping("hash.get", "HGET", KEY, FIELD)
                     .returns(FOUND, VALUE_RESULT)
-                    .at(get("/api/v1/hashes/{key}/fields/{field}"), VALUE_RESULT)
-                    .at(get("/hash/{key}/{field}").compatible()),
+                    .route(get("/api/v1/hashes/{key}/fields/{field}"), VALUE_RESULT)
+                    .route(get("/hash/{key}/{field}").compatible()),
             mapping("hash.mget", "HMGET", KEY, FIELDS)
                     .returns(RespReplyConversion.REQUESTED_FIELDS.named("values", "The values by their fields."))
-                    .at(post("/hash/{key}/mget").compatible(), BARE_LIST),
+                    .route(post("/hash/{key}/mget").compatible(), BARE_LIST),
             mapping("hash.getall", "HGETALL", KEY)
                     .returns(RespReplyConversion.OBJECT.named("fields", "The values by their fields."), GETALL_COUNT)
-                    .at(get("/api/v1/hashes/{key}"))
-                    .at(
+                    .route(get("/api/v1/hashes/{key}"))
+                    .route(
                             get("/hash/{key}/getall").compatible(),
                             RespReplyConversion.OBJECT.named("", "The values by their fields.")),
             mapping("hash.keys", "HKEYS", KEY)
@@ -112,45 +112,47 @@ final class HashRespMappings {
                             RespReplyConversion.VALUES.named("keys", "The fields."),
                             RespReplyConversion.VALUES.named("fields", "The same as keys."),
                             GETALL_COUNT)
-                    .at(get("/hash/{key}/keys").compatible(), BARE_LIST),
+                    .route(get("/hash/{key}/keys").compatible(), BARE_LIST),
             mapping("hash.vals", "HVALS", KEY)
                     .alias("hash.values")
                     .returns(VALUES_RESULT, GETALL_COUNT)
-                    .at(get("/hash/{key}/vals").compatible(), BARE_LIST),
+                    .route(get("/hash/{key}/vals").compatible(), BARE_LIST),
             mapping("hash.exists", "HEXISTS", KEY, FIELD)
                     .returns(RespReplyConversion.FLAG.named("exists", "Whether the field exists."))
-                    .at(get("/hash/{key}/{field}/exists").compatible()),
+                    .route(get("/hash/{key}/{field}/exists").compatible()),
             mapping("hash.len", "HLEN", KEY)
                     .returns(LENGTH)
-                    .at(get("/hash/{key}/len").compatible()),
+                    .route(get("/hash/{key}/len").compatible()),
             mapping("hash.del", "HDEL", KEY, ifGiven(FIELD), ifGiven(FIELDS))
                     .returns(RespReplyConversion.INTEGER.named("deleted", "The number of fields removed."), echo(KEY))
-                    .at(delete("/api/v1/hashes/{key}/fields/{field}"))
-                    .at(delete("/hash/{key}/del").compatible().body(CommandRoute.Body.JSON)),
-            mapping("hash.incrby", "HINCRBY", KEY, FIELD, INTEGER_INCREMENT.orElse("1"))
+                    .route(delete("/api/v1/hashes/{key}/fields/{field}"))
+                    .route(delete("/hash/{key}/del").compatible().withBody(CommandRoute.Body.JSON)),
+            mapping("hash.incrby", "HINCRBY", KEY, FIELD, INTEGER_INCREMENT.withDefault("1"))
                     .returns(RespReplyConversion.SUM.named("value", "The value after the increment."))
-                    .at(post("/api/v1/hashes/{key}/fields/{field}/incr"))
-                    .at(post("/hash/{key}/incrby").compatible()),
+                    .route(post("/api/v1/hashes/{key}/fields/{field}/incr"))
+                    .route(post("/hash/{key}/incrby").compatible()),
             mapping("hash.incrbyfloat", "HINCRBYFLOAT", KEY, FIELD, INCREMENT)
                     .returns(RespReplyConversion.NUMBER.named(
                             "value", "The sum; a string if it is too large for a double."))
-                    .at(post("/hash/{key}/incrbyfloat").compatible()),
-            mapping("hash.randfield", "HRANDFIELD", KEY, COUNT.orElse("1"), word("WITHVALUES"))
+                    .route(post("/hash/{key}/incrbyfloat").compatible()),
+            mapping("hash.randfield", "HRANDFIELD", KEY, COUNT.withDefault("1"), word("WITHVALUES"))
                     .returns(DATA),
             mapping("hash.scan", "HSCAN", KEY)
-                    .and(SCAN_OPTIONS)
-                    .returns(DATA.from(1), METADATA.from(0))
-                    .at(get("/api/v1/hashes/{key}/fields")),
-            mapping("hash.expire", "HEXPIRE", KEY, TTL).and(EXPIRY_OPTIONS).returns(EXPIRE_RESULTS),
+                    .appendArguments(SCAN_OPTIONS)
+                    .returns(DATA.fromReplyElement(1), METADATA.fromReplyElement(0))
+                    .route(get("/api/v1/hashes/{key}/fields")),
+            mapping("hash.expire", "HEXPIRE", KEY, TTL)
+                    .appendArguments(EXPIRY_OPTIONS)
+                    .returns(EXPIRE_RESULTS),
             mapping("hash.pexpire", "HPEXPIRE", KEY, TTL_MS)
-                    .and(EXPIRY_OPTIONS)
+                    .appendArguments(EXPIRY_OPTIONS)
                     .returns(EXPIRE_RESULTS)
-                    .at(post("/api/v1/hashes/{key}/expire")),
+                    .route(post("/api/v1/hashes/{key}/expire")),
             mapping("hash.expireat", "HEXPIREAT", KEY, EXPIRE_AT)
-                    .and(EXPIRY_OPTIONS)
+                    .appendArguments(EXPIRY_OPTIONS)
                     .returns(EXPIRE_RESULTS),
             mapping("hash.pexpireat", "HPEXPIREAT", KEY, EXPIRE_AT_MS)
-                    .and(EXPIRY_OPTIONS)
+                    .appendArguments(EXPIRY_OPTIONS)
                     .returns(EXPIRE_RESULTS),
             mapping("hash.persist", "HPERSIST", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
                     .returns(RespReplyConversion.VALUES.named(

@@ -56,73 +56,81 @@ final class ListRespMappings {
     static final List<RespCommandMapping> ALL = List.of(
             mapping("list.lpush", "LPUSH", KEY, VALUES)
                     .returns(LENGTH, echo(KEY))
-                    .at(post("/api/v1/lists/{key}/lpush"))
-                    .at(post("/list/{key}/lpush").compatible()),
+                    .route(post("/api/v1/lists/{key}/lpush"))
+                    .route(post("/list/{key}/lpush").compatible()),
             mapping("list.rpush", "RPUSH", KEY, VALUES)
                     .returns(LENGTH, echo(KEY))
-                    .at(post("/api/v1/lists/{key}/rpush"))
-                    .at(post("/list/{key}/rpush").compatible()),
+                    .route(post("/api/v1/lists/{key}/rpush"))
+                    .route(post("/list/{key}/rpush").compatible()),
             mapping("list.lpushx", "LPUSHX", KEY, VALUES)
                     .returns(LENGTH, echo(KEY))
-                    .at(post("/list/{key}/lpushx").compatible()),
+                    .route(post("/list/{key}/lpushx").compatible()),
             mapping("list.rpushx", "RPUSHX", KEY, VALUES)
                     .returns(LENGTH, echo(KEY))
-                    .at(post("/list/{key}/rpushx").compatible()),
-            mapping("list.lpop", "LPOP", KEY, COUNT.orElse("1"))
+                    .route(post("/list/{key}/rpushx").compatible()),
+            mapping("list.lpop", "LPOP", KEY, COUNT.withDefault("1"))
                     .returns(VALUES_RESULT, echo(KEY))
-                    .at(post("/api/v1/lists/{key}/lpop"))
-                    .at(post("/list/{key}/lpop").compatible()),
-            mapping("list.rpop", "RPOP", KEY, COUNT.orElse("1"))
+                    .route(post("/api/v1/lists/{key}/lpop"))
+                    .route(post("/list/{key}/lpop").compatible()),
+            mapping("list.rpop", "RPOP", KEY, COUNT.withDefault("1"))
                     .returns(VALUES_RESULT, echo(KEY))
-                    .at(post("/api/v1/lists/{key}/rpop"))
-                    .at(post("/list/{key}/rpop").compatible()),
-            mapping("list.range", "LRANGE", KEY, START.orElse("0"), STOP.orElse("-1"))
+                    .route(post("/api/v1/lists/{key}/rpop"))
+                    .route(post("/list/{key}/rpop").compatible()),
+            mapping("list.range", "LRANGE", KEY, START.withDefault("0"), STOP.withDefault("-1"))
                     .alias("list.lrange")
                     .returns(VALUES_RESULT, echo(KEY))
-                    .at(get("/api/v1/lists/{key}"))
-                    .at(get("/list/{key}/range").compatible()),
+                    .route(get("/api/v1/lists/{key}"))
+                    .route(get("/list/{key}/range").compatible()),
             mapping("list.len", "LLEN", KEY)
                     .alias("list.llen")
                     .returns(LENGTH, echo(KEY))
-                    .at(get("/list/{key}/len").compatible()),
+                    .route(get("/list/{key}/len").compatible()),
             mapping("list.index", "LINDEX", KEY, INDEX)
                     .alias("list.lindex")
                     .returns(VALUE_RESULT, echo(KEY), echo(INDEX))
-                    .at(get("/api/v1/lists/{key}/items/{index}"))
-                    .at(get("/list/{key}/index/{index}").compatible()),
+                    .route(get("/api/v1/lists/{key}/items/{index}"))
+                    .route(get("/list/{key}/index/{index}").compatible()),
             mapping("list.set", "LSET", KEY, INDEX, VALUE)
                     .alias("list.lset")
                     .returns(SUCCESS, echo(KEY), echo(INDEX))
-                    .at(put("/api/v1/lists/{key}/items/{index}"))
-                    .at(post("/list/{key}/set").compatible()),
-            mapping("list.trim", "LTRIM", KEY, START.orElse("0"), STOP.orElse("-1"))
+                    .route(put("/api/v1/lists/{key}/items/{index}"))
+                    .route(post("/list/{key}/set").compatible()),
+            mapping("list.trim", "LTRIM", KEY, START.withDefault("0"), STOP.withDefault("-1"))
                     .alias("list.ltrim")
                     .returns(SUCCESS, echo(KEY))
-                    .at(post("/api/v1/lists/{key}/trim"))
-                    .at(post("/list/{key}/trim").compatible()),
-            mapping("list.rem", "LREM", KEY, REMOVAL_COUNT.orElse("0"), VALUE)
+                    .route(post("/api/v1/lists/{key}/trim"))
+                    .route(post("/list/{key}/trim").compatible()),
+            mapping("list.rem", "LREM", KEY, REMOVAL_COUNT.withDefault("0"), VALUE)
                     .alias("list.lrem")
                     .returns(REMOVED, echo(KEY))
-                    .at(post("/list/{key}/rem").compatible()),
+                    .route(post("/list/{key}/rem").compatible()),
             mapping("list.insert", "LINSERT", KEY, SIDE.alias("before"), PIVOT, VALUE)
                     .alias("list.linsert")
                     .returns(LENGTH, echo(KEY))
-                    .at(post("/list/{key}/insert").compatible()),
+                    .route(post("/list/{key}/insert").compatible()),
             mapping("list.pos", "LPOS", KEY, VALUE.alias("element"), option("RANK", RANK))
                     .alias("list.lpos")
                     .returns(POSITION, echo(KEY)),
             mapping("list.rpoplpush", "RPOPLPUSH", SOURCE, DESTINATION)
                     .returns(VALUE_RESULT, echo(SOURCE), echo(DESTINATION))
-                    .at(post("/list/{source}/rpoplpush/{destination}").compatible()),
-            mapping("list.move", "LMOVE", SOURCE, DESTINATION, FROM.orElse("left"), TO.orElse("right"))
+                    .route(post("/list/{source}/rpoplpush/{destination}").compatible()),
+            mapping("list.move", "LMOVE", SOURCE, DESTINATION, FROM.withDefault("left"), TO.withDefault("right"))
                     .returns(VALUE_RESULT),
             mapping("list.blpop", "BLPOP", KEYS, TIMEOUT)
-                    .returns(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1))
-                    .at(post("/api/v1/lists/blpop")),
-            mapping("list.brpop", "BRPOP", KEYS, TIMEOUT).returns(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1)),
-            mapping("list.bmove", "BLMOVE", SOURCE, DESTINATION, FROM.orElse("left"), TO.orElse("right"), TIMEOUT)
+                    .returns(FOUND, KEY_RESULT.fromReplyElement(0), VALUE_RESULT.fromReplyElement(1))
+                    .route(post("/api/v1/lists/blpop")),
+            mapping("list.brpop", "BRPOP", KEYS, TIMEOUT)
+                    .returns(FOUND, KEY_RESULT.fromReplyElement(0), VALUE_RESULT.fromReplyElement(1)),
+            mapping(
+                            "list.bmove",
+                            "BLMOVE",
+                            SOURCE,
+                            DESTINATION,
+                            FROM.withDefault("left"),
+                            TO.withDefault("right"),
+                            TIMEOUT)
                     .returns(VALUE_RESULT)
-                    .at(post("/api/v1/lists/{source}/move")));
+                    .route(post("/api/v1/lists/{source}/move")));
 
     private ListRespMappings() {}
 }

@@ -38,7 +38,7 @@ public record RespCommandMapping(
     public record Modifier(Argument argument) implements Part {}
 
     /** Optional arguments, which are sent only if the request has one of their non-key fields. */
-    public record Group(List<Part> parts) implements Part {}
+    public record OptionalGroup(List<Part> parts) implements Part {}
 
     /**
      * An argument that is taken from a request field.
@@ -49,7 +49,7 @@ public record RespCommandMapping(
     public record Argument(Field field, RespArgumentType type, List<String> names, String defaultValue)
             implements Part {
         /** Makes the field optional, with this default value. */
-        Argument orElse(String value) {
+        Argument withDefault(String value) {
             return new Argument(field.optional(), type, names, value);
         }
 
@@ -70,7 +70,7 @@ public record RespCommandMapping(
         }
 
         /** Returns the allowed keywords of a {@link RespArgumentType#WORD} argument. */
-        public List<String> words() {
+        public List<String> allowedKeywords() {
             return field.choices();
         }
 
@@ -87,7 +87,8 @@ public record RespCommandMapping(
                         type == RespArgumentType.WORD
                                 ? Field.flag(
                                         names.getLast(),
-                                        "The same as " + field + ": true for " + words().getFirst() + ".")
+                                        "The same as " + field + ": true for "
+                                                + allowedKeywords().getFirst() + ".")
                                 : field.named(names.getLast()));
             }
             if (type == RespArgumentType.VALUE && name().equals("value")) {
@@ -108,7 +109,7 @@ public record RespCommandMapping(
     public record Result(Field field, RespReplyConversion conversion, int element) {
 
         /** Returns this result, read from one element of an array reply. */
-        Result from(int index) {
+        Result fromReplyElement(int index) {
             return new Result(field, conversion, index);
         }
 
@@ -155,10 +156,10 @@ public record RespCommandMapping(
         return new Length(list.name());
     }
 
-    /** Returns a {@link Group} of these parts, and makes their fields optional. */
+    /** Returns a {@link OptionalGroup} of these parts, and makes their fields optional. */
     static Part ifGiven(Part... parts) {
-        return new Group(Stream.of(parts)
-                .map(part -> part instanceof Argument argument ? argument.orElse(argument.defaultValue()) : part)
+        return new OptionalGroup(Stream.of(parts)
+                .map(part -> part instanceof Argument argument ? argument.withDefault(argument.defaultValue()) : part)
                 .toList());
     }
 
@@ -180,7 +181,7 @@ public record RespCommandMapping(
     }
 
     /** Appends arguments to a mapping that has a single step. */
-    RespCommandMapping and(List<Part> more) {
+    RespCommandMapping appendArguments(List<Part> more) {
         List<Part> step =
                 Stream.concat(steps.getFirst().stream(), more.stream()).toList();
         return new RespCommandMapping(names, List.of(step), results, endpoints);
@@ -196,12 +197,12 @@ public record RespCommandMapping(
     }
 
     /** Adds an HTTP route, optionally with its own response fields. Call it after {@link #returns}. */
-    RespCommandMapping at(CommandRoute route, Result... responseFields) {
+    RespCommandMapping route(CommandRoute route, Result... responseFields) {
         RespCommandMapping routeMapping = responseFields.length == 0 ? this : returns(responseFields);
-        CommandRoute described = responseFields.length == 0 ? route : route.returns(routeMapping.response());
+        CommandRoute described = responseFields.length == 0 ? route : route.returns(routeMapping.responseSchema());
         if (route.body() == CommandRoute.Body.NONE) {
             // Without a body, the request fields become query parameters, except for arrays and path parameters.
-            described = described.query(request()
+            described = described.query(requestSchema()
                     .without(field -> field.type() instanceof JsonType.ArrayOf
                             || route.template().contains("{" + field.name() + "}")));
         }
@@ -209,7 +210,7 @@ public record RespCommandMapping(
     }
 
     /** Returns one mapping for the name and one for each alias. Only the first has the routes. */
-    Stream<RespCommandMapping> perName() {
+    Stream<RespCommandMapping> expandAliases() {
         return names.stream()
                 .map(commandName -> new RespCommandMapping(
                         List.of(commandName), steps, results, commandName.equals(name()) ? endpoints : List.of()));
@@ -232,7 +233,7 @@ public record RespCommandMapping(
     }
 
     /** Returns the schema of the JSON request. A blocking command also accepts {@code wait_ms}. */
-    public FieldSchema request() {
+    public FieldSchema requestSchema() {
         FieldSchema schema =
                 FieldSchema.of(fields().stream().map(Argument::schemaPart).toArray(FieldSchemaPart[]::new));
         boolean blocks =
@@ -240,7 +241,7 @@ public record RespCommandMapping(
         return blocks ? schema.and(CommonCommandFields.WAIT_MS.optional()) : schema;
     }
 
-    public FieldSchema response() {
+    public FieldSchema responseSchema() {
         return FieldSchema.of(results.stream().map(Result::schemaPart).toArray(FieldSchemaPart[]::new));
     }
 
@@ -250,7 +251,7 @@ public record RespCommandMapping(
                 fields.putIfAbsent(field.name(), field);
             } else if (part instanceof Modifier(Argument field)) {
                 fields.putIfAbsent(field.name(), field);
-            } else if (part instanceof Group group) {
+            } else if (part instanceof OptionalGroup group) {
                 collectArguments(group.parts(), fields);
             }
         }

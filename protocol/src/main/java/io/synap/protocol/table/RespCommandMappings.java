@@ -18,7 +18,7 @@ public final class RespCommandMappings {
                     GeoRespMappings.ALL,
                     ScriptRespMappings.ALL)
             .flatMap(List::stream)
-            .flatMap(RespCommandMapping::perName)
+            .flatMap(RespCommandMapping::expandAliases)
             .toList();
 
     private static final Map<String, RespCommandMapping> BY_NAME =

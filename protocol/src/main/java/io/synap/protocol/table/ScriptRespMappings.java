@@ -28,21 +28,21 @@ final class ScriptRespMappings {
     static final List<RespCommandMapping> ALL = List.of(
             mapping("script.eval", "EVAL", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
                     .returns(RESULT, SHA1_RESULT)
-                    .at(post("/api/v1/scripts/eval"))
-                    .at(post("/script/eval").compatible()),
+                    .route(post("/api/v1/scripts/eval"))
+                    .route(post("/script/eval").compatible()),
             mapping("script.evalsha", "EVALSHA", SHA1, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
                     .returns(RESULT, echo(SHA1))
-                    .at(post("/api/v1/scripts/evalsha"))
-                    .at(post("/script/evalsha").compatible()),
+                    .route(post("/api/v1/scripts/evalsha"))
+                    .route(post("/script/evalsha").compatible()),
             mapping("script.eval_ro", "EVAL_RO", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
                     .returns(RESULT, SHA1_RESULT),
             mapping("script.load", "SCRIPT", word("LOAD"), SCRIPT)
                     .returns(RespReplyConversion.VALUE.named("sha1", STRING, "The SHA-1 of the script."))
-                    .at(post("/api/v1/scripts"))
-                    .at(post("/script/load").compatible()),
+                    .route(post("/api/v1/scripts"))
+                    .route(post("/script/load").compatible()),
             mapping("script.exists", "SCRIPT", word("EXISTS"), HASHES)
                     .returns(EXISTS)
-                    .at(post("/script/exists").compatible()));
+                    .route(post("/script/exists").compatible()));
 
     private ScriptRespMappings() {}
 }

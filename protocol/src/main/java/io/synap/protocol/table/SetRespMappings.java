@@ -34,21 +34,21 @@ final class SetRespMappings {
     static final List<RespCommandMapping> ALL = List.of(
             mapping("set.add", "SADD", KEY, MEMBERS)
                     .returns(ADDED, echo(KEY))
-                    .at(post("/api/v1/sets/{key}/members"))
-                    .at(post("/set/{key}/add").compatible()),
+                    .route(post("/api/v1/sets/{key}/members"))
+                    .route(post("/set/{key}/add").compatible()),
             mapping("set.rem", "SREM", KEY, MEMBERS)
                     .returns(REMOVED, echo(KEY))
-                    .at(post("/api/v1/sets/{key}/remove"))
-                    .at(post("/set/{key}/rem").compatible()),
+                    .route(post("/api/v1/sets/{key}/remove"))
+                    .route(post("/set/{key}/rem").compatible()),
             mapping("set.ismember", "SISMEMBER", KEY, MEMBER)
                     .returns(IS_MEMBER, echo(KEY))
-                    .at(get("/api/v1/sets/{key}/members/{member}"))
-                    .at(post("/set/{key}/ismember").compatible()),
+                    .route(get("/api/v1/sets/{key}/members/{member}"))
+                    .route(post("/set/{key}/ismember").compatible()),
             mapping("set.mismember", "SMISMEMBER", KEY, MEMBERS).returns(RESULTS),
             mapping("set.members", "SMEMBERS", KEY)
                     .returns(MEMBERS_RESULT, echo(KEY))
-                    .at(get("/api/v1/sets/{key}"))
-                    .at(get("/set/{key}/members").compatible()),
+                    .route(get("/api/v1/sets/{key}"))
+                    .route(get("/set/{key}/members").compatible()),
             mapping("set.card", "SCARD", KEY)
                     .alias("set.size")
                     .returns(
@@ -56,33 +56,33 @@ final class SetRespMappings {
                             CARDINALITY,
                             COUNT_RESULT,
                             echo(KEY))
-                    .at(get("/set/{key}/card").compatible()),
-            mapping("set.pop", "SPOP", KEY, COUNT.orElse("1"))
+                    .route(get("/set/{key}/card").compatible()),
+            mapping("set.pop", "SPOP", KEY, COUNT.withDefault("1"))
                     .returns(MEMBERS_RESULT, echo(KEY))
-                    .at(post("/set/{key}/pop").compatible()),
-            mapping("set.randmember", "SRANDMEMBER", KEY, COUNT.orElse("1"))
+                    .route(post("/set/{key}/pop").compatible()),
+            mapping("set.randmember", "SRANDMEMBER", KEY, COUNT.withDefault("1"))
                     .returns(MEMBERS_RESULT, echo(KEY))
-                    .at(get("/set/{key}/randmember").compatible()),
+                    .route(get("/set/{key}/randmember").compatible()),
             mapping("set.move", "SMOVE", SOURCE, DESTINATION, MEMBER)
                     .returns(MOVED, echo(SOURCE), echo(DESTINATION))
-                    .at(post("/set/{source}/move/{destination}").compatible()),
+                    .route(post("/set/{source}/move/{destination}").compatible()),
             mapping("set.scan", "SSCAN", KEY)
-                    .and(SCAN_OPTIONS)
+                    .appendArguments(SCAN_OPTIONS)
                     .returns(
                             RespReplyConversion.VALUES
                                     .named("data", "The members.")
-                                    .from(1),
-                            METADATA.from(0))
-                    .at(get("/api/v1/sets/{key}/members")),
+                                    .fromReplyElement(1),
+                            METADATA.fromReplyElement(0))
+                    .route(get("/api/v1/sets/{key}/members")),
             mapping("set.inter", "SINTER", KEYS)
                     .returns(MEMBERS_RESULT)
-                    .at(post("/set/inter").compatible()),
+                    .route(post("/set/inter").compatible()),
             mapping("set.union", "SUNION", KEYS)
                     .returns(MEMBERS_RESULT)
-                    .at(post("/set/union").compatible()),
+                    .route(post("/set/union").compatible()),
             mapping("set.diff", "SDIFF", KEYS)
                     .returns(MEMBERS_RESULT)
-                    .at(post("/set/diff").compatible()),
+                    .route(post("/set/diff").compatible()),
             mapping("set.interstore", "SINTERSTORE", DESTINATION, KEYS).returns(CARDINALITY, echo(DESTINATION)),
             mapping("set.unionstore", "SUNIONSTORE", DESTINATION, KEYS).returns(CARDINALITY, echo(DESTINATION)),
             mapping("set.diffstore", "SDIFFSTORE", DESTINATION, KEYS).returns(CARDINALITY, echo(DESTINATION)));

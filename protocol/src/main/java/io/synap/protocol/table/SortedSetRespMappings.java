@@ -55,10 +55,10 @@ final class SortedSetRespMappings {
 
     private static final Argument MIN = RespArgumentType.NUMBER
             .named("min", "The lowest score, such as 5, \"(5\" to exclude it, or \"-inf\".")
-            .orElse("-inf");
+            .withDefault("-inf");
     private static final Argument MAX = RespArgumentType.NUMBER
             .named("max", "The highest score, such as 5, \"(5\" to exclude it, or \"inf\".")
-            .orElse("inf");
+            .withDefault("inf");
     private static final Argument OFFSET = RespArgumentType.INTEGER.named("offset", "The number of members to skip.");
     private static final Argument WEIGHTS =
             RespArgumentType.NUMBERS.named("weights", "A factor for the scores of each key.");
@@ -82,7 +82,7 @@ final class SortedSetRespMappings {
             RespArgumentType.VALUE.named("max", "The last member, in the same form; \"+\" is the end.");
     private static final Result DATA =
             RespReplyConversion.SCORED.named("data", arrayOf(SCORED_MEMBER), "The members with their scores.");
-    private static final Part LIMIT_CLAUSE = ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1"));
+    private static final Part LIMIT_CLAUSE = ifGiven(word("LIMIT"), OFFSET.withDefault("0"), COUNT.withDefault("-1"));
     private static final List<Part> WEIGHTED_KEYS =
             List.of(lengthOf(KEYS), KEYS, option("WEIGHTS", WEIGHTS), option("AGGREGATE", AGGREGATE));
 
@@ -99,81 +99,109 @@ final class SortedSetRespMappings {
                             ifGiven(NEW_SCORE, MEMBER),
                             ifGiven(SCORED_MEMBERS))
                     .returns(ADDED, echo(KEY))
-                    .at(post("/api/v1/sorted-sets/{key}/members"))
-                    .at(post("/sortedset/{key}/zadd").compatible()),
+                    .route(post("/api/v1/sorted-sets/{key}/members"))
+                    .route(post("/sortedset/{key}/zadd").compatible()),
             mapping("sortedset.zincrby", "ZINCRBY", KEY, INCREMENT.alias("score"), MEMBER)
                     .returns(SCORE, echo(KEY))
-                    .at(post("/api/v1/sorted-sets/{key}/members/{member}/incr"))
-                    .at(post("/sortedset/{key}/zincrby").compatible()),
+                    .route(post("/api/v1/sorted-sets/{key}/members/{member}/incr"))
+                    .route(post("/sortedset/{key}/zincrby").compatible()),
             mapping("sortedset.zrem", "ZREM", KEY, MEMBERS)
                     .returns(REMOVED, echo(KEY))
-                    .at(post("/api/v1/sorted-sets/{key}/remove"))
-                    .at(post("/sortedset/{key}/zrem").compatible()),
+                    .route(post("/api/v1/sorted-sets/{key}/remove"))
+                    .route(post("/sortedset/{key}/zrem").compatible()),
             mapping("sortedset.zcard", "ZCARD", KEY)
                     .returns(COUNT_RESULT, echo(KEY))
-                    .at(get("/sortedset/{key}/zcard").compatible()),
+                    .route(get("/sortedset/{key}/zcard").compatible()),
             mapping("sortedset.zscore", "ZSCORE", KEY, MEMBER)
                     .returns(SCORE, echo(KEY), echo(MEMBER))
-                    .at(get("/api/v1/sorted-sets/{key}/members/{member}"))
-                    .at(get("/sortedset/{key}/{member}/zscore").compatible()),
+                    .route(get("/api/v1/sorted-sets/{key}/members/{member}"))
+                    .route(get("/sortedset/{key}/{member}/zscore").compatible()),
             mapping("sortedset.zmscore", "ZMSCORE", KEY, MEMBERS)
                     .returns(RespReplyConversion.VALUES.named("scores", "The score of each member."), echo(KEY))
-                    .at(post("/sortedset/{key}/zmscore").compatible()),
+                    .route(post("/sortedset/{key}/zmscore").compatible()),
             mapping("sortedset.zrank", "ZRANK", KEY, MEMBER)
                     .returns(RANK, echo(KEY), echo(MEMBER))
-                    .at(get("/sortedset/{key}/{member}/zrank").compatible()),
+                    .route(get("/sortedset/{key}/{member}/zrank").compatible()),
             mapping("sortedset.zrevrank", "ZREVRANK", KEY, MEMBER)
                     .returns(RANK, echo(KEY), echo(MEMBER))
-                    .at(get("/sortedset/{key}/{member}/zrevrank").compatible()),
+                    .route(get("/sortedset/{key}/{member}/zrevrank").compatible()),
             mapping("sortedset.zcount", "ZCOUNT", KEY, MIN, MAX)
                     .returns(COUNT_RESULT, echo(KEY))
-                    .at(get("/sortedset/{key}/zcount").compatible()),
-            mapping("sortedset.zrange", "ZRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
+                    .route(get("/sortedset/{key}/zcount").compatible()),
+            mapping(
+                            "sortedset.zrange",
+                            "ZRANGE",
+                            KEY,
+                            START.withDefault("0"),
+                            STOP.withDefault("-1"),
+                            word("WITHSCORES"))
                     .returns(ZRANGE_MEMBERS, echo(KEY))
-                    .at(get("/api/v1/sorted-sets/{key}"))
-                    .at(get("/sortedset/{key}/zrange").compatible()),
-            mapping("sortedset.zrevrange", "ZREVRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
+                    .route(get("/api/v1/sorted-sets/{key}"))
+                    .route(get("/sortedset/{key}/zrange").compatible()),
+            mapping(
+                            "sortedset.zrevrange",
+                            "ZREVRANGE",
+                            KEY,
+                            START.withDefault("0"),
+                            STOP.withDefault("-1"),
+                            word("WITHSCORES"))
                     .returns(ZRANGE_MEMBERS, echo(KEY))
-                    .at(get("/sortedset/{key}/zrevrange").compatible()),
+                    .route(get("/sortedset/{key}/zrevrange").compatible()),
             mapping("sortedset.zrangebyscore", "ZRANGEBYSCORE", KEY, MIN, MAX, word("WITHSCORES"), LIMIT_CLAUSE)
                     .returns(ZRANGE_MEMBERS, echo(KEY))
-                    .at(get("/api/v1/sorted-sets/{key}/members").listing("members"))
-                    .at(get("/sortedset/{key}/zrangebyscore").compatible()),
+                    .route(get("/api/v1/sorted-sets/{key}/members").paginating("members"))
+                    .route(get("/sortedset/{key}/zrangebyscore").compatible()),
             mapping("sortedset.zrevrangebyscore", "ZREVRANGEBYSCORE", KEY, MAX, MIN, word("WITHSCORES"), LIMIT_CLAUSE)
                     .returns(ZRANGE_MEMBERS, echo(KEY)),
-            mapping("sortedset.zrangebylex", "ZRANGEBYLEX", KEY, LEX_MIN.orElse("-"), LEX_MAX.orElse("+"), LIMIT_CLAUSE)
+            mapping(
+                            "sortedset.zrangebylex",
+                            "ZRANGEBYLEX",
+                            KEY,
+                            LEX_MIN.withDefault("-"),
+                            LEX_MAX.withDefault("+"),
+                            LIMIT_CLAUSE)
                     .returns(MEMBERS_RESULT, echo(KEY)),
-            mapping("sortedset.zrandmember", "ZRANDMEMBER", KEY, COUNT.orElse("1"), word("WITHSCORES"))
+            mapping("sortedset.zrandmember", "ZRANDMEMBER", KEY, COUNT.withDefault("1"), word("WITHSCORES"))
                     .returns(ZRANGE_MEMBERS, echo(KEY)),
-            mapping("sortedset.zscan", "ZSCAN", KEY).and(SCAN_OPTIONS).returns(DATA.from(1), METADATA.from(0)),
-            mapping("sortedset.zpopmin", "ZPOPMIN", KEY, COUNT.orElse("1"))
+            mapping("sortedset.zscan", "ZSCAN", KEY)
+                    .appendArguments(SCAN_OPTIONS)
+                    .returns(DATA.fromReplyElement(1), METADATA.fromReplyElement(0)),
+            mapping("sortedset.zpopmin", "ZPOPMIN", KEY, COUNT.withDefault("1"))
                     .returns(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
-                    .at(post("/api/v1/sorted-sets/{key}/popmin"))
-                    .at(post("/sortedset/{key}/zpopmin").compatible()),
-            mapping("sortedset.zpopmax", "ZPOPMAX", KEY, COUNT.orElse("1"))
+                    .route(post("/api/v1/sorted-sets/{key}/popmin"))
+                    .route(post("/sortedset/{key}/zpopmin").compatible()),
+            mapping("sortedset.zpopmax", "ZPOPMAX", KEY, COUNT.withDefault("1"))
                     .returns(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
-                    .at(post("/sortedset/{key}/zpopmax").compatible()),
+                    .route(post("/sortedset/{key}/zpopmax").compatible()),
             mapping("sortedset.bzpopmin", "BZPOPMIN", KEYS, TIMEOUT)
-                    .returns(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+                    .returns(
+                            FOUND,
+                            KEY_RESULT.fromReplyElement(0),
+                            MEMBER_RESULT.fromReplyElement(1),
+                            SCORE.fromReplyElement(2)),
             mapping("sortedset.bzpopmax", "BZPOPMAX", KEYS, TIMEOUT)
-                    .returns(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+                    .returns(
+                            FOUND,
+                            KEY_RESULT.fromReplyElement(0),
+                            MEMBER_RESULT.fromReplyElement(1),
+                            SCORE.fromReplyElement(2)),
             mapping("sortedset.zremrangebyrank", "ZREMRANGEBYRANK", KEY, START, STOP)
                     .returns(REMOVED, echo(KEY))
-                    .at(post("/sortedset/{key}/zremrangebyrank").compatible()),
+                    .route(post("/sortedset/{key}/zremrangebyrank").compatible()),
             mapping("sortedset.zremrangebyscore", "ZREMRANGEBYSCORE", KEY, MIN, MAX)
                     .returns(REMOVED, echo(KEY))
-                    .at(post("/sortedset/{key}/zremrangebyscore").compatible()),
+                    .route(post("/sortedset/{key}/zremrangebyscore").compatible()),
             mapping("sortedset.zinterstore", "ZINTERSTORE", DESTINATION)
-                    .and(WEIGHTED_KEYS)
+                    .appendArguments(WEIGHTED_KEYS)
                     .returns(COUNT_RESULT, echo(DESTINATION))
-                    .at(post("/sortedset/zinterstore").compatible()),
+                    .route(post("/sortedset/zinterstore").compatible()),
             mapping("sortedset.zunionstore", "ZUNIONSTORE", DESTINATION)
-                    .and(WEIGHTED_KEYS)
+                    .appendArguments(WEIGHTED_KEYS)
                     .returns(COUNT_RESULT, echo(DESTINATION))
-                    .at(post("/sortedset/zunionstore").compatible()),
+                    .route(post("/sortedset/zunionstore").compatible()),
             mapping("sortedset.zdiffstore", "ZDIFFSTORE", DESTINATION, lengthOf(KEYS), KEYS)
                     .returns(COUNT_RESULT, echo(DESTINATION))
-                    .at(post("/sortedset/zdiffstore").compatible()));
+                    .route(post("/sortedset/zdiffstore").compatible()));
 
     private SortedSetRespMappings() {}
 }

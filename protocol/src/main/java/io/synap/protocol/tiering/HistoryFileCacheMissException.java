@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Thrown when a read needs event fields that are only in a history file on disk. The read has changed nothing, so the
- * caller {@linkplain HistoryFileStore#load loads} the ranges and retries.
+ * caller {@linkplain HistoryFileStore#loadAndPin loads} the ranges and retries.
  */
 public final class HistoryFileCacheMissException extends RuntimeException {
     private final transient List<HistoryFileRange> ranges;

@@ -29,7 +29,7 @@ public interface HistoryFileStore {
      *
      * @param erased the ranges of the source to zero, in ascending order
      */
-    void addErased(HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased);
+    void addCopyWithErasedRanges(HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased);
 
     /**
      * Increments a file's reference count for a room, a dead letter or an open image. Called after {@link #add} and
@@ -46,17 +46,17 @@ public interface HistoryFileStore {
      * Adds a weak reference, which prevents deletion as {@link #retain} does, but does not require the file to exist. A
      * store that never deletes files ignores it.
      */
-    default void reserve(HistoryFileId fileId) {}
+    default void retainWeakly(HistoryFileId fileId) {}
 
     /** Releases a weak reference. */
-    default void unreserve(HistoryFileId fileId) {}
+    default void releaseWeakly(HistoryFileId fileId) {}
 
     /** Copies a range to the target if all of it is in memory. Otherwise it returns false, and the target's content is undefined. */
-    boolean read(HistoryFileId fileId, int position, int length, long target);
+    boolean readIfInMemory(HistoryFileId fileId, int position, int length, long target);
 
     /**
-     * Loads ranges, so that {@link #read} finds them until the pin is closed. It may also read ahead. The stage completes on any
+     * Loads ranges, so that {@link #readIfInMemory} finds them until the pin is closed. It may also read ahead. The stage completes on any
      * thread; it fails with an {@link java.io.IOException} that names the file if that is damaged or missing.
      */
-    CompletionStage<Pin> load(List<HistoryFileRange> ranges);
+    CompletionStage<Pin> loadAndPin(List<HistoryFileRange> ranges);
 }

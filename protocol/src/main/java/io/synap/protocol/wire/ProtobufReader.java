@@ -50,15 +50,15 @@ public final class ProtobufReader {
         return position;
     }
 
-    /** Limits reading to the next {@code length} bytes. Returns the argument for {@link #leave}. */
-    public int enter(int length) {
+    /** Limits reading to the next {@code length} bytes. Returns the argument for {@link #leaveMessage}. */
+    public int enterMessage(int length) {
         int outerLimit = limit;
         limit = position + length;
         return outerLimit;
     }
 
     /** Continues after the entered message, even if it was not read completely. */
-    public void leave(int outerLimit) {
+    public void leaveMessage(int outerLimit) {
         position = limit;
         limit = outerLimit;
     }
@@ -76,13 +76,13 @@ public final class ProtobufReader {
     }
 
     /** Skips to the content of the next field with this tag; false if there is none. */
-    public boolean find(int wantedTag) {
+    public boolean skipToField(int targetTag) {
         while (hasMore()) {
             int tag = readTag();
-            if (tag == wantedTag) {
+            if (tag == targetTag) {
                 return true;
             }
-            skip(tag);
+            skipField(tag);
         }
         return false;
     }
@@ -144,21 +144,21 @@ public final class ProtobufReader {
 
     public String readString() {
         int length = readLength();
-        String text = decode(length);
+        String text = decodeUtf8(length);
         position += length;
         return text;
     }
 
     /** Reads a frequently repeated string, such as a command or field name, through {@link WireNameCache}. */
-    public String readName() {
+    public String readCachedString() {
         int length = readLength();
         String cached = WireNameCache.find(bytes, position, length);
-        String text = cached == null ? decode(length) : cached;
+        String text = cached == null ? decodeUtf8(length) : cached;
         position += length;
         return text;
     }
 
-    private String decode(int length) {
+    private String decodeUtf8(int length) {
         try {
             return policy.strictUtf8()
                     ? StrictUtf8.decode(bytes, position, length)
@@ -169,17 +169,17 @@ public final class ProtobufReader {
     }
 
     /** Skips an unknown field. */
-    public void skip(int tag) {
+    public void skipField(int tag) {
         switch (tag & 7) {
             case ProtobufTags.VARINT -> readVarint();
-            case ProtobufTags.FIXED_64 -> advance(8);
-            case ProtobufTags.BYTES -> advance(readLength());
-            case ProtobufTags.FIXED_32 -> advance(4);
+            case ProtobufTags.FIXED_64 -> skipBytes(8);
+            case ProtobufTags.BYTES -> skipBytes(readLength());
+            case ProtobufTags.FIXED_32 -> skipBytes(4);
             default -> throw malformed("a field has a wire type that is not used here");
         }
     }
 
-    public void advance(int length) {
+    public void skipBytes(int length) {
         requireRemaining(length);
         position += length;
     }

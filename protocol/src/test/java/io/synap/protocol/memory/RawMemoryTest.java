@@ -20,11 +20,11 @@ class RawMemoryTest {
                     boolean inside = at >= 0 && at < length;
                     RawMemory.putByte(right + at, (byte) 0x81);
 
-                    assertThat(RawMemory.same(left, right, length))
+                    assertThat(RawMemory.contentEquals(left, right, length))
                             .as("byte %d of %d", at, length)
                             .isEqualTo(!inside);
                     if (length <= Long.BYTES) {
-                        assertThat(RawMemory.getBytes(right, length)).isEqualTo(inside ? 0x81L << (8 * at) : 0);
+                        assertThat(RawMemory.getPartialLong(right, length)).isEqualTo(inside ? 0x81L << (8 * at) : 0);
                     }
                     RawMemory.putByte(right + at, (byte) 0);
                 }

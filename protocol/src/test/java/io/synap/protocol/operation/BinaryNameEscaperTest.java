@@ -12,15 +12,15 @@ class BinaryNameEscaperTest {
     void validUtf8IsNotEscaped() {
         for (String name :
                 new String[] {"", "orders", "café 日本 🎉", "a\"b\\c\nd", "C:\\xml", "\ufffd", "\\x", "\\xFF"}) {
-            assertThat(BinaryNameEscaper.of(Bytes.utf8(name))).isEqualTo(name);
+            assertThat(BinaryNameEscaper.escape(Bytes.utf8(name))).isEqualTo(name);
         }
     }
 
     @Test
     void invalidUtf8BytesAreHexEscaped() {
-        assertThat(BinaryNameEscaper.of(new byte[] {'a', (byte) 0xff, (byte) 0xe2, (byte) 0x82, 'b'}))
+        assertThat(BinaryNameEscaper.escape(new byte[] {'a', (byte) 0xff, (byte) 0xe2, (byte) 0x82, 'b'}))
                 .isEqualTo("a\\xff\\xe2\\x82b");
-        assertThat(BinaryNameEscaper.of(new byte[] {(byte) 0xed, (byte) 0xa0, (byte) 0x80}))
+        assertThat(BinaryNameEscaper.escape(new byte[] {(byte) 0xed, (byte) 0xa0, (byte) 0x80}))
                 .isEqualTo("\\xed\\xa0\\x80");
     }
 
@@ -36,12 +36,12 @@ class BinaryNameEscaperTest {
                 for (int i = 0, rest = number; i < length; i++, rest /= alphabet.length) {
                     name[i] = alphabet[rest % alphabet.length];
                 }
-                shown.add(BinaryNameEscaper.of(name));
+                shown.add(BinaryNameEscaper.escape(name));
                 names++;
             }
         }
         assertThat(shown).hasSize(names);
-        assertThat(BinaryNameEscaper.of("\\xff".getBytes(StandardCharsets.UTF_8)))
+        assertThat(BinaryNameEscaper.escape("\\xff".getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo("\\x5cxff");
     }
 }

@@ -36,7 +36,7 @@ final class DoubleTextCodecTest {
         "1.7976931348623157e308, 1.7976931348623157e+308"
     })
     void doublesAreFormattedTheSameWayAsInRedis(String read, String written) {
-        assertThat(DoubleTextCodec.of(parse(read))).isEqualTo(written);
+        assertThat(DoubleTextCodec.format(parse(read))).isEqualTo(written);
     }
 
     @ParameterizedTest
@@ -68,7 +68,7 @@ final class DoubleTextCodecTest {
                 case 2 -> random.nextLong(1L << 50) / Math.pow(10, random.nextInt(18));
                 default -> random.nextDouble();
             };
-            String text = DoubleTextCodec.of(number);
+            String text = DoubleTextCodec.format(number);
             if (Double.parseDouble(text) != number || parse(text) != number) {
                 throw new AssertionError(number + " became " + text + " with the seed " + seed);
             }

@@ -125,7 +125,7 @@ class RespParserTest {
             long second = arena.allocate(64).address();
             RawMemory.copy(bytes, 0, first, bytes.length);
             long next = parser.parse(first, first + bytes.length);
-            parser.hold();
+            parser.keepRequestForRetry();
             RawMemory.copy(first, second, bytes.length);
             assertThat(parser.parse(second, second + bytes.length) - second).isEqualTo(next - first);
             assertThat(arguments(parser)).isEqualTo(List.of("set", "k", "a b"));
@@ -180,7 +180,7 @@ class RespParserTest {
     private static List<String> arguments(RespParser parser) {
         List<String> arguments = new ArrayList<>();
         for (int i = 0; i < parser.arguments().count(); i++) {
-            parser.arguments().resetCopies();
+            parser.arguments().resetCopiedBytes();
             arguments.add(parser.arguments().latin1(i));
         }
         return arguments;

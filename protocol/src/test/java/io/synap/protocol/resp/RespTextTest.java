@@ -36,7 +36,7 @@ class RespTextTest {
         String written = new String(
                 RawMemory.toArray(buffer.address(), (int) (end - buffer.address())), StandardCharsets.US_ASCII);
         assertThat(written).as("seed %d", SEED).isEqualTo(expected);
-        assertThat(RespText.length(value)).isEqualTo(expected.length());
+        assertThat(RespText.decimalLength(value)).isEqualTo(expected.length());
         assertThat(RespText.isLong(buffer.address(), expected.length())).isTrue();
         assertThat(RespText.toLong(buffer.address(), expected.length())).isEqualTo(value);
     }

@@ -43,9 +43,9 @@ import java.util.stream.Collectors;
 
 /**
  * Copies the files of a manifest into an empty directory and verifies them, for a backup or a restore. The caller runs
- * {@code copy} (snapshots and write-ahead log), {@code copyHistory} (history files, which hold old stream events tiered
- * to disk) and {@link #finish} in this order. Until then a marker file flags the target as unfinished. Confined to one
- * thread.
+ * {@link #copySnapshotsAndLog}, {@code copyHistory} (history files, which hold old stream events tiered to disk) and
+ * {@link #writeManifestAndVerify} in this order. Until then a marker file flags the target as unfinished. Confined to
+ * one thread.
  */
 final class BackupCopyJob {
     /** A file operation that can block on the disk. */
@@ -96,7 +96,7 @@ final class BackupCopyJob {
      *
      * @return the snapshot and log range that hold the source's data
      */
-    RepairPlan examineSource() throws IOException {
+    RepairPlan verifySourceAndInheritGaps() throws IOException {
         IntegrityReport report = doctor(files).examineUnlocked(source);
         report.gaps().forEach(this::markIncomplete);
         RepairPlan content = requireUndamaged(source, report);
@@ -112,14 +112,14 @@ final class BackupCopyJob {
         isAppliedOnly = true;
     }
 
-    void warn(String warning) {
+    void addWarning(String warning) {
         warnings.add(warning);
     }
 
     /** Marks the copy as incomplete, for a reason that its files do not show. */
     void markIncomplete(String gap) {
         gaps.add(gap);
-        warn(gap);
+        addWarning(gap);
     }
 
     private boolean isComplete() {
@@ -140,7 +140,7 @@ final class BackupCopyJob {
     }
 
     /** The first step: copies the snapshots, and the log up to {@code end}. */
-    void copy(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
+    void copySnapshotsAndLog(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
         resetTarget();
         for (SnapshotInfo snapshot : manifest.snapshots()) {
             copyFile(snapshot.fileName(), Long.MAX_VALUE);
@@ -175,13 +175,14 @@ final class BackupCopyJob {
         ExecutorService executor = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("synap-backup-history").daemon().factory());
         try {
-            copyHistory(needed, (file, step) -> await(executor, step, file, timeout));
+            copyHistory(needed, (file, step) -> runWithTimeout(executor, step, file, timeout));
         } finally {
             executor.shutdownNow();
         }
     }
 
-    private static void await(ExecutorService executor, Step step, Path file, Duration timeout) throws IOException {
+    private static void runWithTimeout(ExecutorService executor, Step step, Path file, Duration timeout)
+            throws IOException {
         try {
             var _ = executor.submit(() -> {
                         step.run();
@@ -218,7 +219,7 @@ final class BackupCopyJob {
                     .forEach(fileId -> recordLostHistoryFile(sourceHistory.path(fileId) + " is missing"));
         } catch (CorruptDataException e) {
             lacksHistory = true;
-            warn("it is unknown whether history files are missing: " + e.describe());
+            addWarning("it is unknown whether history files are missing: " + e.describe());
         }
     }
 
@@ -244,14 +245,14 @@ final class BackupCopyJob {
 
     private void recordLostHistoryFile(String problem) {
         lacksHistory = true;
-        warn("the copy lacks sealed events: " + problem);
+        addWarning("the copy lacks sealed events: " + problem);
     }
 
     /**
      * Adds to the reported file and byte counts the log segments after {@code segment}, which the caller wrote into the
      * target itself.
      */
-    void countSegmentsAfter(long segment) throws IOException {
+    void addLaterSegmentsToTotals(long segment) throws IOException {
         List<LiveWalSegment> added = WalFiles.readSegmentStarts(files, target).stream()
                 .filter(candidate -> candidate.number() > segment)
                 .toList();
@@ -260,7 +261,7 @@ final class BackupCopyJob {
     }
 
     /** The last step: writes the manifest, and verifies the copy. */
-    BackupReport finish(StorageManifest manifest) throws IOException {
+    BackupReport writeManifestAndVerify(StorageManifest manifest) throws IOException {
         files.syncDirectory(target);
         ManifestFile.write(files, target, manifest);
         IntegrityReport report = doctor(files).examineUnfinished(target);
@@ -277,7 +278,7 @@ final class BackupCopyJob {
     }
 
     /** Deletes the files of an unfinished copy if it has filled its disk, which may also be the server's disk. */
-    void discardIfFull(IOException failure) {
+    void discardIfDiskFull(IOException failure) {
         try {
             if (FileErrors.isFull(failure) && files.exists(unfinishedMarker())) {
                 resetTarget();

@@ -69,12 +69,12 @@ public final class BackupCreator {
             BooleanSupplier isLeaderless)
             throws IOException {
         boolean wasLeaderless = isLeaderless.getAsBoolean();
-        await(persistence.snapshots().snapshotNow());
+        await(persistence.snapshots().requestSnapshot());
         BackupCopyJob job = new BackupCopyJob(files, persistence.directory(), target);
         // Backups run one at a time, because a second backup into the same folder would mistake this one for an
         // interrupted one.
         synchronized (persistence) {
-            try (HistoryFileStore.Pin _ = persistence.historyFiles().holdAll()) {
+            try (HistoryFileStore.Pin _ = persistence.historyFiles().preventAllDeletions()) {
                 // Snapshots and log segments are deleted only while a snapshot is taken, so excluding snapshots keeps
                 // the manifest's files in place.
                 Copied copied = await(persistence.snapshots().runExclusive(() -> copyRunning(persistence, job)));
@@ -82,12 +82,13 @@ public final class BackupCreator {
                 job.copyHistory(copied.historyFiles()::contains, fileTimeout);
                 if (wasLeaderless || isLeaderless.getAsBoolean()) {
                     job.markAppliedOnly();
-                    job.warn("this member has no contact with a leader, so acknowledged writes may be missing; stop it,"
-                            + " and back up its folder");
+                    job.addWarning(
+                            "this member has no contact with a leader, so acknowledged writes may be missing; stop it,"
+                                    + " and back up its folder");
                 }
-                return job.finish(copied.manifest());
+                return job.writeManifestAndVerify(copied.manifest());
             } catch (IOException e) {
-                job.discardIfFull(e);
+                job.discardIfDiskFull(e);
                 throw e;
             }
         }
@@ -100,7 +101,7 @@ public final class BackupCreator {
     private static Copied copyRunning(NodePersistence persistence, BackupCopyJob job) throws IOException {
         StorageManifest manifest = persistence.manifest().manifest();
         SnapshotInfo newest = manifest.snapshots().getFirst();
-        WalPosition end = persistence.log().storedSynced();
+        WalPosition end = persistence.log().syncedFilePosition();
         List<Long> segments = persistence.log().segmentsFrom(newest.sequences());
         if (segments.getFirst() > end.segment()) {
             // The segment that starts at the snapshot is not durable yet.
@@ -109,8 +110,8 @@ public final class BackupCreator {
         StorageManifest copied = manifest.withSnapshots(List.of(newest))
                 .withSegmentAtLeast(end.segment())
                 .copied();
-        job.copy(copied, segments, end);
-        return new Copied(copied, Set.copyOf(persistence.historyFiles().sinceNewestSnapshot()));
+        job.copySnapshotsAndLog(copied, segments, end);
+        return new Copied(copied, Set.copyOf(persistence.historyFiles().filesNeededSinceNewestSnapshot()));
     }
 
     /**
@@ -126,7 +127,7 @@ public final class BackupCreator {
             throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             BackupCopyJob job = new BackupCopyJob(files, directory, target);
-            RepairPlan plan = job.examineSource();
+            RepairPlan plan = job.verifySourceAndInheritGaps();
             StorageManifest manifest = ManifestFile.read(files, directory)
                     .withSnapshots(plan.base().stream().toList())
                     .withSegmentAtLeast(plan.end().segment())
@@ -134,26 +135,26 @@ public final class BackupCreator {
             List<Long> segments = WalSegmentNames.list(files, directory).stream()
                     .filter(number -> number >= plan.firstSegment())
                     .toList();
-            job.copy(manifest, segments, plan.end());
+            job.copySnapshotsAndLog(manifest, segments, plan.end());
             job.copyHistory(_ -> true);
             checkFullSync(files, directory, plan.keptSequences(), job);
             if (!includeRaftTail) {
                 if (AppliedIndex.isMember(directory)) {
                     job.markAppliedOnly();
                 }
-                return job.finish(manifest);
+                return job.writeManifestAndVerify(manifest);
             }
             // This first pass only counts the unapplied Raft entries and detects damage.
             RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.keptSequences(), _ -> {});
             if (tail.operations() > 0) {
                 manifest = appendTail(directory, files, target, manifest, plan);
-                job.countSegmentsAfter(plan.end().segment());
+                job.addLaterSegmentsToTotals(plan.end().segment());
             }
-            tail.warnings().forEach(job::warn);
+            tail.warnings().forEach(job::addWarning);
             if (!tail.damage().isEmpty()) {
                 job.markIncomplete(tail.warnings().getLast());
             }
-            return job.finish(manifest);
+            return job.writeManifestAndVerify(manifest);
         }
     }
 
@@ -198,7 +199,7 @@ public final class BackupCreator {
             });
         }
         return copied.branched(history, plan.keptSequences(), ReplicationHistory.Cause.REPAIR, clock.millis())
-                .withSegmentAtLeast(log.storedEnd().segment())
+                .withSegmentAtLeast(log.writtenFilePosition().segment())
                 .copied();
     }
 

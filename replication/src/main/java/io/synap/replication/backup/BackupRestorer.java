@@ -38,7 +38,7 @@ public final class BackupRestorer {
             Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random, boolean allowsIncomplete)
             throws IOException {
         BackupCopyJob job = new BackupCopyJob(files, backup, directory);
-        RepairPlan content = job.examineSource();
+        RepairPlan content = job.verifySourceAndInheritGaps();
         if (AppliedIndex.isMember(backup)
                 && RaftLogTail.read(files, backup, content.keptSequences(), _ -> {})
                                 .operations()
@@ -61,12 +61,12 @@ public final class BackupRestorer {
                 throw new IOException(directory
                         + " is not empty: it contains a Raft log or a full sync, which would change the restored data");
             }
-            job.copy(restored, segments, content.end());
+            job.copySnapshotsAndLog(restored, segments, content.end());
             job.copyHistory(_ -> true);
             if (!allowsIncomplete) {
                 job.discardAndFailIfIncomplete();
             }
-            return job.finish(restored);
+            return job.writeManifestAndVerify(restored);
         }
     }
 }

@@ -54,7 +54,7 @@ final class IntegrityChecker {
         examineSnapshots();
         List<Long> segmentNumbers = WalSegmentNames.list(files, directory);
         examineLog(segmentNumbers);
-        RepairPlan plan = plan(segmentNumbers);
+        RepairPlan plan = chooseRepairPlan(segmentNumbers);
         if (isBackup()) {
             BackupInventoryFile.gaps(files, directory, plan.keptSequences())
                     .forEach(gap -> addFinding(Severity.PARTIAL, gap));
@@ -182,14 +182,14 @@ final class IntegrityChecker {
         if (segmentNumbers.isEmpty()) {
             return;
         }
-        List<LiveWalSegment> starts = WalFiles.readSegmentStarts(files, directory);
+        List<LiveWalSegment> segmentStarts = WalFiles.readSegmentStarts(files, directory);
         List<ShardSequenceVector> bases = new ArrayList<>();
         validSnapshots.forEach(info -> bases.add(info.sequences()));
         if (bases.isEmpty()) {
             bases.add(ShardSequenceVector.ZERO);
         }
         for (ShardSequenceVector base : bases) {
-            if (requiredSegment > 0 && WalFiles.firstNeeded(starts, base) < 0) {
+            if (requiredSegment > 0 && WalFiles.firstNeeded(segmentStarts, base) < 0) {
                 addFinding(Severity.DAMAGE, "the log starts after the end of the snapshots");
             } else if (!base.isWithin(scan.sequences()) && !(scan.endState() instanceof WalEndState.Broken)) {
                 addFinding(Severity.DAMAGE, "the log ends before the end of a snapshot");
@@ -226,13 +226,13 @@ final class IntegrityChecker {
     /**
      * Tries every snapshot as the base, and also an empty state, and chooses the one that keeps the most operations.
      */
-    private RepairPlan plan(List<Long> segmentNumbers) throws IOException {
-        List<LiveWalSegment> starts = WalFiles.readSegmentStarts(files, directory);
+    private RepairPlan chooseRepairPlan(List<Long> segmentNumbers) throws IOException {
+        List<LiveWalSegment> segmentStarts = WalFiles.readSegmentStarts(files, directory);
         List<RepairPlan> plans = new ArrayList<>();
         for (SnapshotInfo info : validSnapshots) {
-            plans.add(planFrom(Optional.of(info), starts, segmentNumbers));
+            plans.add(planFrom(Optional.of(info), segmentStarts, segmentNumbers));
         }
-        plans.add(planFrom(Optional.empty(), starts, segmentNumbers));
+        plans.add(planFrom(Optional.empty(), segmentStarts, segmentNumbers));
         // Do not compare by total(), in which the count of a shard overflows after 2^32 operations.
         return Collections.max(
                 plans,
@@ -244,18 +244,26 @@ final class IntegrityChecker {
      * Plans a replay from this base. If the log does not continue the base, the plan keeps only the base, and its first
      * segment is -1.
      */
-    private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveWalSegment> starts, List<Long> segmentNumbers)
+    private RepairPlan planFrom(
+            Optional<SnapshotInfo> base, List<LiveWalSegment> segmentStarts, List<Long> segmentNumbers)
             throws IOException {
-        ShardSequenceVector from = base.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
-        long first = WalFiles.firstNeeded(starts, from);
-        if (first >= 0) {
-            WalScanResult scan = scan(
-                    segmentNumbers.stream().filter(number -> number >= first).toList());
-            if (from.isWithin(scan.sequences())) {
+        ShardSequenceVector baseSequences = base.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
+        long firstSegment = WalFiles.firstNeeded(segmentStarts, baseSequences);
+        if (firstSegment >= 0) {
+            WalScanResult scan = scan(segmentNumbers.stream()
+                    .filter(number -> number >= firstSegment)
+                    .toList());
+            if (baseSequences.isWithin(scan.sequences())) {
                 return new RepairPlan(
-                        base, first, scan.end(), scan.sequences(), highestSequences, /* isLogContiguous= */ true);
+                        base,
+                        firstSegment,
+                        scan.end(),
+                        scan.sequences(),
+                        highestSequences,
+                        /* isLogContiguous= */ true);
             }
         }
-        return new RepairPlan(base, -1, WalPosition.START, from, highestSequences, /* isLogContiguous= */ false);
+        return new RepairPlan(
+                base, -1, WalPosition.START, baseSequences, highestSequences, /* isLogContiguous= */ false);
     }
 }

@@ -60,11 +60,12 @@ public final class SystemRecordReader {
     private void visit(long operation) {
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.RECORD_ITEM && hasName(operation)) {
-            OperationBodyReader body = new OperationBodyReader().of(operation);
+            OperationBodyReader body = new OperationBodyReader().wrap(operation);
             body.skip(Long.BYTES);
-            value = body.array();
+            value = body.getByteArray();
         } else if (type == OperationType.RECORD_PUT && hasName(operation)) {
-            value = RawMemory.toArray(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+            value = RawMemory.toArray(
+                    EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation));
         } else if (type == OperationType.RECORD_REMOVE && hasName(operation)) {
             value = new byte[0];
         }
@@ -72,6 +73,6 @@ public final class SystemRecordReader {
 
     private boolean hasName(long operation) {
         return Arrays.equals(
-                name, RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+                name, RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
 }

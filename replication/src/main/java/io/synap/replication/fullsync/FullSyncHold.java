@@ -22,7 +22,7 @@ public final class FullSyncHold {
 
     public synchronized void acquire() {
         if (pin == null) {
-            pin = store.holdAll();
+            pin = store.preventAllDeletions();
         }
     }
 

@@ -48,7 +48,7 @@ public final class ShardSequenceVector {
 
     /** Returns the applied sequences of a state machine, without waiting for shards that are locked for a long time. */
     public static ShardSequenceVector applied(StateMachine machine) {
-        return of(machine::appliedSequence);
+        return of(machine::sequenceForMetrics);
     }
 
     /**

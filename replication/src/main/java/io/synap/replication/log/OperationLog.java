@@ -68,7 +68,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private volatile boolean rollRequested;
     private volatile boolean closing;
     private volatile boolean defersWrites;
-    /** The time at which a change feed or a replica last called {@link #readableEnd}. */
+    /** The time at which a change feed or a replica last called {@link #pollReadableEnd}. */
     private volatile long lastTailedNanos = System.nanoTime() - IDLE_NANOS;
     // Owned by the writer.
     /** The position that must be written before the next requested sync; the maximum value if none was requested. */
@@ -114,7 +114,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /** {@inheritDoc} Disk space for records inside the ring buffer is already reserved. */
     @Override
     public boolean hasDiskCapacity(long bytes) {
-        return bytes <= options.inlineBytesMax() || chain.hasCapacityFor(bytes);
+        return bytes <= options.inlineBytesMax() || chain.hasDiskSpaceFor(bytes);
     }
 
     /** Waits until {@link #hasCapacity} is true. Not for event loops. */
@@ -255,9 +255,9 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     /** Fails the log if its directory was moved or deleted, or its last segment is missing. */
-    public void checkDirectory() {
+    public void failIfFilesMissing() {
         try {
-            chain.ensureSegmentExists();
+            chain.requireSegmentExists();
         } catch (IOException e) {
             fail(e);
         }
@@ -275,16 +275,16 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     /** The bytes stored since the start. */
     public long storedBytes() {
-        return chain.bytes();
+        return chain.totalBytesWritten();
     }
 
     /** The end of the stored log. */
-    public WalPosition storedEnd() {
-        return chain.written();
+    public WalPosition writtenFilePosition() {
+        return chain.writtenPosition();
     }
 
     /** Returns the position on disk before which everything is durable. */
-    public WalPosition storedSynced() {
+    public WalPosition syncedFilePosition() {
         return chain.syncedPosition();
     }
 
@@ -293,7 +293,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      * {@link FsyncPolicy#ALWAYS} of the synced part, because clients must not see data that a power cut can remove. The
      * call also marks the log as tailed, which suspends {@link #deferWrites} for a second.
      */
-    public WalPosition readableEnd() {
+    public WalPosition pollReadableEnd() {
         lastTailedNanos = System.nanoTime();
         return readableWatermark.end();
     }
@@ -303,17 +303,17 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      *
      * @throws WalTrimmedException if the log no longer contains all of them
      */
-    public WalTailer follow(ShardSequenceVector sequences) throws WalTrimmedException {
+    public WalTailer openTailer(ShardSequenceVector sequences) throws WalTrimmedException {
         return readableWatermark.follow(sequences);
     }
 
     /** Returns the oldest sequences after which the log still contains every operation. */
-    public ShardSequenceVector oldest() {
-        return chain.oldest();
+    public ShardSequenceVector oldestSequences() {
+        return chain.oldestSequences();
     }
 
     /**
-     * Runs the action on the writer's thread whenever {@link #readableEnd} has advanced. The action must only wake
+     * Runs the action on the writer's thread whenever {@link #pollReadableEnd} has advanced. The action must only wake
      * another thread. After adding it, the caller must read what already exists.
      */
     public void onReadable(Runnable action) {
@@ -340,7 +340,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     /** The parts of the log that are kept for replicas. */
-    public WalRetentionHolds holds() {
+    public WalRetentionHolds retentionHolds() {
         return holds;
     }
 
@@ -355,7 +355,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         try {
             int idleIterations = 0;
             while (!closing && !failure.isSet()) {
-                idleIterations = writeBatch() ? 0 : idleIterations + 1;
+                idleIterations = runWriterIteration() ? 0 : idleIterations + 1;
                 waitForWork(idleIterations);
             }
             if (!failure.isSet()) {
@@ -367,13 +367,13 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     /** Runs one iteration of the writer. Returns whether there was anything to write. */
-    private boolean writeBatch() throws IOException {
+    private boolean runWriterIteration() throws IOException {
         boolean wrote = writer.drain();
-        if (rollRequested && chain.canRollEarly()) {
+        if (rollRequested && chain.awaitCanRollEarly()) {
             rollRequested = false;
             writer.roll();
         }
-        ring.limitToDiskSpace(chain.updateCapacity());
+        ring.limitToDiskSpace(chain.updateCapacityAndGetBufferLimit());
         syncIfDue();
         readableWatermark.notifyReaders();
         appendBuffer.wakeCapacityWaiters();
@@ -391,7 +391,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      */
     public void step() {
         try {
-            if (!failure.isSet() && !writeBatch()) {
+            if (!failure.isSet() && !runWriterIteration()) {
                 recordSyncedPositionIfIdle();
             }
             if (syncer.takeRequest() && syncInBackground()) {
@@ -500,7 +500,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     @Override
     public void close() throws IOException {
         closing = true;
-        chain.stopWaiting();
+        chain.stopWaitingForDiskSpace();
         LockSupport.unpark(writerThread);
         if (options.stepped()) {
             runWriter();

@@ -53,10 +53,10 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /**
      * An entry that was proposed and is not committed yet.
      *
-     * @param end the log position after its last complete record
-     * @param nanos the {@link System#nanoTime} of the proposal
+     * @param endPosition the log position after its last complete record
+     * @param proposedNanos the {@link System#nanoTime} of the proposal
      */
-    private record Proposal(long number, long end, long nanos) {}
+    private record Proposal(long number, long endPosition, long proposedNanos) {}
 
     static final int ENTRY_BYTES_MAX = 1 << 20;
     static final int HEADER_BYTES = 16;
@@ -133,9 +133,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         leaseEndNanos = System.nanoTime();
         // If this term already has entries, this member is resuming after a failed leadership transfer. It uses no read
         // lease for the rest of the term, because the transfer's target can still take over.
-        leaseNanos = newTerm == term() && lastEntryNumber() > 0 ? 0 : leaseNanosMax;
+        leaseNanos = newTerm == lastExecutionTerm() && lastEntryNumber() > 0 ? 0 : leaseNanosMax;
         // A member can lead again in the same term, if its leadership transfer has failed.
-        long lastNumberInTerm = newTerm == term() ? lastEntryNumber() : 0;
+        long lastNumberInTerm = newTerm == lastExecutionTerm() ? lastEntryNumber() : 0;
         // Do not reuse a barrier of an earlier leadership: it counts as committed even if it was never proposed.
         lastReadBarrier = 0;
         leaderTerm = newTerm;
@@ -185,23 +185,24 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     /**
      * Ends the leadership cleanly, so that no reload is needed. The caller must have stopped all writes. Waits until
-     * everything is committed; reads are then held until {@link #becomeFollower} or {@link #becomeLeader}.
+     * everything is committed; reads are then held until {@link #completeTransferAsFollower} or {@link #becomeLeader}.
      *
      * @return whether the leadership has ended; false if the commit times out and this member still leads
      */
-    public boolean prepareTransfer(long timeoutMillis) throws InterruptedException {
+    public boolean commitAllAndStopLeading(long timeoutMillis) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         long endPosition = appendBuffer.appendBarrier();
         appendBuffer.endBatch();
         // First wait only until all writes are proposed. Their commit is awaited after the proposer has stopped,
         // because read barriers could otherwise keep entries in flight indefinitely.
-        if (!awaitProposals(
-                () -> (inFlight.isEmpty() ? commitPosition : inFlight.getLast().end()) >= endPosition, deadline)) {
+        if (!awaitPipelineCondition(
+                () -> (inFlight.isEmpty() ? commitPosition : inFlight.getLast().endPosition()) >= endPosition,
+                deadline)) {
             return false;
         }
         stopProposing();
         transferBarrier = appendBuffer.appendBarrier();
-        if (!awaitProposals(() -> commitPosition >= endPosition && inFlight.isEmpty(), deadline)) {
+        if (!awaitPipelineCondition(() -> commitPosition >= endPosition && inFlight.isEmpty(), deadline)) {
             transferBarrier = 0;
             startProposing();
             return false;
@@ -210,7 +211,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         return true;
     }
 
-    private boolean awaitProposals(BooleanSupplier condition, long deadline) throws InterruptedException {
+    private boolean awaitPipelineCondition(BooleanSupplier condition, long deadline) throws InterruptedException {
         synchronized (inFlight) {
             while (!condition.getAsBoolean()) {
                 long remainingNanos = deadline - System.nanoTime();
@@ -233,10 +234,10 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     /**
-     * Completes a transfer after {@link #prepareTransfer}, and releases the held reads. Another member must be the
+     * Completes a transfer after {@link #commitAllAndStopLeading}, and releases the held reads. Another member must be the
      * leader, and the clients that treated this one as the leader must be disconnected.
      */
-    public void becomeFollower() {
+    public void completeTransferAsFollower() {
         // A read may have appended its barrier after the transfer barrier.
         commitPosition = appendBuffer.appendBarrier();
         transferBarrier = 0;
@@ -249,7 +250,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             long delay = waitingBytes == 0 ? 0 : pacer.delayNanos(waitingBytes, System.nanoTime());
             if (delay > 0) {
                 LockSupport.parkNanos(delay);
-            } else if (waitingBytes == 0 || !step()) {
+            } else if (waitingBytes == 0 || !proposeNextEntry()) {
                 parkProposer();
             }
         }
@@ -259,7 +260,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
      * Proposes the next entry; returns false if there is none, or too many are in flight. The proposer thread calls
      * this in a loop. With {@link WalOptions#stepped} there is no such thread, and a deterministic test calls it.
      */
-    public boolean step() {
+    public boolean proposeNextEntry() {
         Proposer currentProposer = proposer;
         RaftEntryBatcher currentBatcher = batcher;
         if (currentProposer == null || currentBatcher == null || failure.isSet() || isPipelineFull()) {
@@ -290,7 +291,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     public long commitWaitNanos(long nowNanos) {
         synchronized (inFlight) {
             Proposal oldest = inFlight.peek();
-            return oldest == null ? 0 : nowNanos - oldest.nanos();
+            return oldest == null ? 0 : nowNanos - oldest.proposedNanos();
         }
     }
 
@@ -352,9 +353,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         if (committed.number() != number) {
             throw new IllegalStateException("entry " + number + " was committed before " + committed.number());
         }
-        leaseEndNanos = committed.nanos() + leaseNanos;
+        leaseEndNanos = committed.proposedNanos() + leaseNanos;
         pacer.onCommitted(System.nanoTime());
-        commitPosition = committed.end();
+        commitPosition = committed.endPosition();
         if (appendBuffer.waitingBytes() > 0) {
             appendBuffer.wakeConsumer();
         }
@@ -375,7 +376,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
      *
      * @param lastSequences the sequences after that entry; see {@link #lastEntrySequences}
      */
-    public void continueAfter(long executedInTerm, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
+    public void restoreLastAppliedEntry(
+            long executedInTerm, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
         applier.continueAfter(executedInTerm, lastNumber, lastSequences);
     }
 
@@ -385,17 +387,17 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     /** The term in which the last operations were executed. */
-    public long term() {
+    public long lastExecutionTerm() {
         return applier.term();
     }
 
-    /** Returns the number of the last accepted entry within {@link #term}. */
+    /** Returns the number of the last accepted entry within {@link #lastExecutionTerm}. */
     public long lastEntryNumber() {
         return applier.lastEntryNumber();
     }
 
     /** Returns the leader's time of the last applied operation or digest; 0 if there was none since the start. */
-    public long time() {
+    public long lastAppliedTime() {
         return applier.time();
     }
 
@@ -405,14 +407,14 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     /** Waits until the local log is durable. */
-    public void awaitStored() throws IOException {
+    public void awaitLocalLogSynced() throws IOException {
         localLog.awaitSynced(localLog.appended());
     }
 
     /**
      * Returns whether the last entry ended with a complete record, so that the local log contains everything up to it.
      */
-    public boolean isBetweenRecords() {
+    public boolean isAtRecordBoundary() {
         return applier.isBetweenRecords();
     }
 

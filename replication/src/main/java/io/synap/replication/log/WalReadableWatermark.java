@@ -21,14 +21,14 @@ final class WalReadableWatermark {
     }
 
     WalPosition end() {
-        return syncedOnly ? chain.syncedPosition() : chain.written();
+        return syncedOnly ? chain.syncedPosition() : chain.writtenPosition();
     }
 
     /** Opens a tailer for the operations after these sequences. */
     WalTailer follow(ShardSequenceVector sequences) throws WalTrimmedException {
         LiveWalSegment segment = chain.segmentAt(sequences);
         if (segment == null) {
-            throw new WalTrimmedException(chain.oldest());
+            throw new WalTrimmedException(chain.oldestSequences());
         }
         SparseWalIndex.Mark mark = sparseIndex.lastWithin(sequences);
         SparseWalIndex.Mark start = mark != null && mark.position().segment() >= segment.number()

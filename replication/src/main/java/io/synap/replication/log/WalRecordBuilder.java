@@ -25,14 +25,14 @@ public final class WalRecordBuilder {
     public WalRecordBuilder begin(long timeMillis) {
         time = timeMillis;
         count = 0;
-        entries.shrinkTo(RETAINED_BYTES_MAX);
+        entries.releaseIfLargerThan(RETAINED_BYTES_MAX);
         bytes = WalRecordFormat.HEADER_BYTES;
         return this;
     }
 
     /** Adds an encoded operation with its sequence in the shard. */
     public WalRecordBuilder add(int shard, long sequence, long operation, int length) {
-        long entry = entries.ensure((count + 1) * ENTRY_BYTES, count * ENTRY_BYTES) + count * ENTRY_BYTES;
+        long entry = entries.ensureCapacity((count + 1) * ENTRY_BYTES, count * ENTRY_BYTES) + count * ENTRY_BYTES;
         RawMemory.putLong(entry, WalRecordFormat.part(shard, sequence));
         RawMemory.putLong(entry + OPERATION_OFFSET, operation);
         RawMemory.putInt(entry + LENGTH_OFFSET, length);

@@ -53,7 +53,7 @@ public final class WalScanner {
     private WalPosition end = WalPosition.START;
 
     private boolean sawCloseRecord;
-    private long operations;
+    private long operationCount;
 
     public WalScanner(FileStore files, Path directory, WalRecordVisitor visitor) {
         this.files = files;
@@ -62,14 +62,15 @@ public final class WalScanner {
     }
 
     /** Scans segments; their numbers must be ascending. */
-    public WalScanResult scan(List<Long> numbers) throws IOException {
+    public WalScanResult scan(List<Long> segmentNumbers) throws IOException {
         WalEndState endState = null;
-        for (int i = 0; i < numbers.size() && endState == null; i++) {
-            long number = numbers.get(i);
-            if (i > 0 && number != numbers.get(i - 1) + 1) {
-                endState = missingSegmentEndState(numbers.get(i - 1) + 1, numbers.subList(i, numbers.size()));
+        for (int i = 0; i < segmentNumbers.size() && endState == null; i++) {
+            long number = segmentNumbers.get(i);
+            if (i > 0 && number != segmentNumbers.get(i - 1) + 1) {
+                endState = missingSegmentEndState(
+                        segmentNumbers.get(i - 1) + 1, segmentNumbers.subList(i, segmentNumbers.size()));
             } else {
-                endState = scanSegment(number, numbers.subList(i + 1, numbers.size()));
+                endState = scanSegment(number, segmentNumbers.subList(i + 1, segmentNumbers.size()));
             }
         }
         if (endState == null) {
@@ -84,7 +85,7 @@ public final class WalScanner {
                 syncedPosition,
                 end,
                 ShardSequenceVector.of(sequences),
-                operations,
+                operationCount,
                 List.copyOf(histories),
                 endState);
     }
@@ -165,19 +166,19 @@ public final class WalScanner {
      */
     private @Nullable WalEndState readStartRecord(WalSegmentReader reader, List<Long> laterSegments)
             throws IOException {
-        long record = reader.record();
-        if (WalRecordFormat.type(record) != WalRecordFormat.START) {
+        long recordAddress = reader.record();
+        if (WalRecordFormat.type(recordAddress) != WalRecordFormat.START) {
             return brokenEndState(reader, laterSegments, "the first record of the segment is not a start record");
         }
-        WalPosition synced = WalRecordFormat.synced(record);
-        long[] start = WalRecordFormat.sequences(record);
-        if (!segments.isEmpty() && !Arrays.equals(start, sequences)) {
-            return gapEndState(reader, laterSegments, start, synced);
+        WalPosition synced = WalRecordFormat.synced(recordAddress);
+        long[] startSequences = WalRecordFormat.sequences(recordAddress);
+        if (!segments.isEmpty() && !Arrays.equals(startSequences, sequences)) {
+            return gapEndState(reader, laterSegments, startSequences, synced);
         }
         advanceSyncedPosition(synced);
-        sequences = start;
+        sequences = startSequences;
         sawCloseRecord = false;
-        segments.add(new LiveWalSegment(reader.header().number(), ShardSequenceVector.of(start)));
+        segments.add(new LiveWalSegment(reader.header().number(), ShardSequenceVector.of(startSequences)));
         return null;
     }
 
@@ -185,7 +186,8 @@ public final class WalScanner {
      * Returns the end state of a log that lacks operations between two segments. They were lost in a crash, or files
      * were deleted.
      */
-    private WalEndState gapEndState(WalSegmentReader reader, List<Long> laterSegments, long[] start, WalPosition synced)
+    private WalEndState gapEndState(
+            WalSegmentReader reader, List<Long> laterSegments, long[] startSequences, WalPosition synced)
             throws IOException {
         WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(
                 files, directory, synced.isAfter(syncedPosition) ? synced : syncedPosition, sequences);
@@ -194,7 +196,7 @@ public final class WalScanner {
         String problem = "operations between this segment and the next one are missing";
         Path file = WalSegmentNames.path(directory, end.segment());
         // A crash can explain sequences that jump forward, but not sequences that go back.
-        return ShardSequenceVector.of(sequences).isWithin(ShardSequenceVector.of(start))
+        return ShardSequenceVector.of(sequences).isWithin(ShardSequenceVector.of(startSequences))
                 ? corruptionScanner.classify(file, end, problem)
                 : corruptionScanner.classifyAsBroken(file, end, "the next segment does not follow");
     }
@@ -203,29 +205,29 @@ public final class WalScanner {
      * Processes a record after the start record. Returns the end state if the record is inconsistent, otherwise null.
      */
     private @Nullable WalEndState readRecord(WalSegmentReader reader, List<Long> laterSegments) throws IOException {
-        long record = reader.record();
+        long recordAddress = reader.record();
         if (sawCloseRecord) {
             return brokenEndState(reader, laterSegments, "a record follows the end of the log");
         }
-        String problem = switch (WalRecordFormat.type(record)) {
-            case WalRecordFormat.OPERATIONS -> readOperations(record, reader.length());
-            case WalRecordFormat.CLOSE -> readClose(record);
-            case WalRecordFormat.MARK -> readMark(record);
+        String problem = switch (WalRecordFormat.type(recordAddress)) {
+            case WalRecordFormat.OPERATIONS -> validateAndVisitOperations(recordAddress, reader.length());
+            case WalRecordFormat.CLOSE -> readClose(recordAddress);
+            case WalRecordFormat.MARK -> readSyncMark(recordAddress);
             default -> "the segment has a second start record";
         };
         return problem == null ? null : brokenEndState(reader, laterSegments, problem);
     }
 
     /** Reads a mark, a control record with the synced position. Always returns null, which means no problem. */
-    private @Nullable String readMark(long record) {
-        advanceSyncedPosition(WalRecordFormat.synced(record));
+    private @Nullable String readSyncMark(long recordAddress) {
+        advanceSyncedPosition(WalRecordFormat.synced(recordAddress));
         return null;
     }
 
     /** Reads the record of a clean shutdown. Returns a description of the problem, or null. */
-    private @Nullable String readClose(long record) {
-        advanceSyncedPosition(WalRecordFormat.synced(record));
-        sawCloseRecord = Arrays.equals(WalRecordFormat.sequences(record), sequences);
+    private @Nullable String readClose(long recordAddress) {
+        advanceSyncedPosition(WalRecordFormat.synced(recordAddress));
+        sawCloseRecord = Arrays.equals(WalRecordFormat.sequences(recordAddress), sequences);
         return sawCloseRecord ? null : "the end of the log has different sequences";
     }
 
@@ -237,13 +239,13 @@ public final class WalScanner {
      * Validates the structure of the record at this native address, then passes its operations to the visitor. Returns
      * a description of the problem, or null.
      */
-    private @Nullable String readOperations(long record, long length) {
-        int count = WalRecordFormat.partCount(record);
-        if (!isWellFormed(record, length, count)) {
+    private @Nullable String validateAndVisitOperations(long recordAddress, long length) {
+        int count = WalRecordFormat.partCount(recordAddress);
+        if (!isWellFormed(recordAddress, length, count)) {
             return "the record is valid, but its operations are malformed";
         }
-        long time = WalRecordFormat.time(record);
-        long cursor = record + WalRecordFormat.HEADER_BYTES;
+        long time = WalRecordFormat.time(recordAddress);
+        long cursor = recordAddress + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
             long shardAndSequence = RawMemory.getLong(cursor);
             int shard = WalRecordFormat.shard(shardAndSequence);
@@ -258,16 +260,16 @@ public final class WalScanner {
                 return "shard %d, sequence %d: %s".formatted(shard, sequence, e.getMessage());
             }
             sequences[shard] = sequence;
-            operations++;
+            operationCount++;
             cursor = operation + EncodedOperation.length(operation);
         }
         return null;
     }
 
     /** Whether a record with a valid checksum contains exactly this many well-formed operations. */
-    static boolean isWellFormed(long record, long length, int count) {
-        long cursor = record + WalRecordFormat.HEADER_BYTES;
-        long end = record + length;
+    static boolean isWellFormed(long recordAddress, long length, int count) {
+        long cursor = recordAddress + WalRecordFormat.HEADER_BYTES;
+        long end = recordAddress + length;
         for (int i = 0; i < count; i++) {
             long operation = cursor + WalRecordFormat.PART_HEADER_BYTES;
             if (end - operation < EncodedOperation.HEADER_BYTES || EncodedOperation.valueLength(operation) < 0) {

@@ -70,7 +70,7 @@ final class WalSegmentChain implements Closeable {
     private WalPosition lastMarkedPosition;
 
     // Written by the writer.
-    private volatile long bytes;
+    private volatile long totalBytesWritten;
     private volatile LogCapacity capacity = LogCapacity.ENOUGH;
     // Written by the thread that closes the log.
     private volatile boolean stopping;
@@ -157,7 +157,7 @@ final class WalSegmentChain implements Closeable {
             LockSupport.parkNanos(RETRY_NANOS);
         }
         offset += length;
-        bytes += length;
+        totalBytesWritten += length;
         synchronized (this) {
             written = new WalPosition(current.header().number(), offset);
             writtenSalt = salt();
@@ -193,7 +193,7 @@ final class WalSegmentChain implements Closeable {
      * nothing as the current segment fills. Returns how many bytes may be buffered for writing; Long.MAX_VALUE for no
      * limit.
      */
-    long updateCapacity() {
+    long updateCapacityAndGetBufferLimit() {
         boolean isDiskFull = next.lacksSpace();
         long remainingBytes = current.bytes() - offset;
         LogCapacity newCapacity = LogCapacity.ENOUGH;
@@ -223,7 +223,7 @@ final class WalSegmentChain implements Closeable {
     }
 
     /** Whether there is space for a record of this size, as far as this is known without reserving it. */
-    boolean hasCapacityFor(long length) {
+    boolean hasDiskSpaceFor(long length) {
         try {
             return files.freeBytes(directory) > length + options.reserveBytes();
         } catch (IOException e) {
@@ -233,7 +233,7 @@ final class WalSegmentChain implements Closeable {
     }
 
     /** Stops waiting for disk space. Called when the log is being closed. */
-    void stopWaiting() {
+    void stopWaitingForDiskSpace() {
         stopping = true;
     }
 
@@ -241,7 +241,7 @@ final class WalSegmentChain implements Closeable {
      * Returns whether {@link #roll} would succeed without waiting for disk space. Blocks until the pending attempt to
      * preallocate the next segment has ended.
      */
-    boolean canRollEarly() {
+    boolean awaitCanRollEarly() {
         return capacity == LogCapacity.ENOUGH && next.awaitAttempt();
     }
 
@@ -261,7 +261,7 @@ final class WalSegmentChain implements Closeable {
     }
 
     /** Writes a mark record with the synced position, if that has advanced since the last mark. */
-    void writeMark(long time) throws IOException {
+    void writeSyncMarkIfAdvanced(long time) throws IOException {
         WalPosition synced = syncedPosition();
         // A segment that an oversized record has already extended may grow further.
         boolean fits = offset + END_BYTES <= current.bytes() || offset > current.bytes();
@@ -274,7 +274,7 @@ final class WalSegmentChain implements Closeable {
 
     /** Writes the end record. */
     void writeEndRecord(long time, long[] sequences) throws IOException {
-        if (written().isAfter(syncedPosition())) {
+        if (writtenPosition().isAfter(syncedPosition())) {
             // The end record states that everything before it is durable, and a mark may have followed the last sync.
             sync();
         }
@@ -318,7 +318,7 @@ final class WalSegmentChain implements Closeable {
         } finally {
             syncTimer.end();
         }
-        ensureSegmentExists(position.segment());
+        requireSegmentExists(position.segment());
         watermark.write(position, salt);
         synchronized (this) {
             retiredFiles.subList(0, filesToRetire.size()).clear();
@@ -333,11 +333,11 @@ final class WalSegmentChain implements Closeable {
      * Fails if the directory or the current segment was deleted or replaced, so that a restart would not find the
      * segment.
      */
-    void ensureSegmentExists() throws IOException {
-        ensureSegmentExists(written().segment());
+    void requireSegmentExists() throws IOException {
+        requireSegmentExists(writtenPosition().segment());
     }
 
-    private void ensureSegmentExists(long segment) throws IOException {
+    private void requireSegmentExists(long segment) throws IOException {
         if (!isSameDirectory() || !files.exists(path(segment))) {
             throw new IOException(directory.toAbsolutePath()
                     + " was deleted, moved or replaced while the server was running; further writes would be lost");
@@ -353,8 +353,8 @@ final class WalSegmentChain implements Closeable {
     }
 
     /** The number of bytes written. */
-    long bytes() {
-        return bytes;
+    long totalBytesWritten() {
+        return totalBytesWritten;
     }
 
     synchronized boolean hasUnsyncedFullSegments() {
@@ -365,12 +365,12 @@ final class WalSegmentChain implements Closeable {
         return syncedPosition;
     }
 
-    synchronized WalPosition written() {
+    synchronized WalPosition writtenPosition() {
         return written;
     }
 
     /** Opens a segment for reading. If it is still being written, the reader must be told how far it may read. */
-    WalSegmentReader read(long number) throws IOException {
+    WalSegmentReader openSegmentReader(long number) throws IOException {
         if (!files.exists(path(number))) {
             throw new CorruptDataException(path(number), 0, "the segment is missing");
         }
@@ -386,7 +386,7 @@ final class WalSegmentChain implements Closeable {
     }
 
     /** Returns the sequences at the start of the oldest segment. The chain contains all later operations. */
-    synchronized ShardSequenceVector oldest() {
+    synchronized ShardSequenceVector oldestSequences() {
         return liveSegments.getFirst().start();
     }
 
@@ -395,14 +395,14 @@ final class WalSegmentChain implements Closeable {
      * far.
      */
     synchronized @Nullable LiveWalSegment segmentAt(ShardSequenceVector sequences) {
-        LiveWalSegment found = null;
+        LiveWalSegment lastCandidate = null;
         for (LiveWalSegment segment : liveSegments) {
             if (!segment.start().isWithin(sequences)) {
-                return found;
+                return lastCandidate;
             }
-            found = segment;
+            lastCandidate = segment;
         }
-        return found;
+        return lastCandidate;
     }
 
     /** The numbers of the segments that contain everything after these sequences, ascending. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * thread, which may be any thread.
  *
  * <p>It reads the files, which are usually still in the operating system's cache, so it does not affect threads that
- * append. Each step gets the position up to which it may read, see {@link OperationLog#readableEnd}. Each record is
+ * append. Each step gets the position up to which it may read, see {@link OperationLog#pollReadableEnd}. Each record is
  * verified as in recovery. Old segments may be deleted meanwhile: an open segment can be read to its end, but if the
  * next one is missing, a {@link WalTrimmedException} is thrown.
  */
@@ -42,7 +42,7 @@ public final class WalTailer implements Closeable {
     /** The offset in the current segment that was last added to the sparse index. */
     private long lastIndexedOffset;
     /** The number of operations that were not skipped. */
-    private long operations;
+    private long operationCount;
 
     /** Whether the current segment is complete, and its reader uses the final size. */
     private boolean isSegmentComplete;
@@ -94,15 +94,15 @@ public final class WalTailer implements Closeable {
 
     /**
      * Like {@link #next}, but advances to the next record with at least one operation that is not skipped.
-     * {@link #record} then returns the whole record, with all operations that were executed atomically.
+     * {@link #recordAddress} then returns the whole record, with all operations that were executed atomically.
      */
     public boolean nextRecord(WalPosition end) throws IOException {
         while (readRecord(end)) {
-            boolean isNew = false;
+            boolean isAfterStart = false;
             while (++partIndex < currentPartCount) {
-                isNew |= consumePart();
+                isAfterStart |= consumePart();
             }
-            if (isNew) {
+            if (isAfterStart) {
                 return true;
             }
         }
@@ -113,7 +113,7 @@ public final class WalTailer implements Closeable {
      * Reads all operations up to the start sequences. Returns whether, for any shard, the last of them was executed
      * after {@code times[shard]}. The tailer must not be used afterwards.
      */
-    public boolean skipsLaterThan(long[] times, WalPosition end) throws IOException {
+    public boolean scanSkippedForLaterTime(long[] times, WalPosition end) throws IOException {
         long shardsLeft = IntStream.range(0, startSequences.length)
                 .filter(shard -> readSequences[shard] < startSequences[shard])
                 .count();
@@ -139,17 +139,17 @@ public final class WalTailer implements Closeable {
     private boolean consumePart() throws IOException {
         int shard = shard();
         long sequence = sequence();
-        if (sequence != EncodedOperation.sequenceAfter(readSequences[shard], operation())) {
+        if (sequence != EncodedOperation.sequenceAfter(readSequences[shard], operationAddress())) {
             throw damaged("shard %d goes from sequence %d to %d".formatted(shard, readSequences[shard], sequence));
         }
-        boolean isNew = sequence > startSequences[shard];
-        if (isNew) {
+        boolean isAfterStart = sequence > startSequences[shard];
+        if (isAfterStart) {
             // A sequence number has an epoch in its upper bits, so a jump to another epoch must not count as that many
             // operations.
-            operations += EpochSequenceNumbers.count(sequence - readSequences[shard]);
+            operationCount += EpochSequenceNumbers.count(sequence - readSequences[shard]);
         }
         readSequences[shard] = sequence;
-        return isNew;
+        return isAfterStart;
     }
 
     /** Advances to the next record with operations, across segments. Returns false on reaching {@code end}. */
@@ -198,10 +198,10 @@ public final class WalTailer implements Closeable {
     private WalSegmentReader openSegment() throws IOException {
         WalSegmentReader opened;
         try {
-            opened = chain.read(segment);
+            opened = chain.openSegmentReader(segment);
         } catch (IOException e) {
             if (segment < chain.firstSegment()) {
-                WalTrimmedException trimmed = new WalTrimmedException(chain.oldest());
+                WalTrimmedException trimmed = new WalTrimmedException(chain.oldestSequences());
                 trimmed.initCause(e);
                 throw trimmed;
             }
@@ -282,22 +282,22 @@ public final class WalTailer implements Closeable {
     }
 
     /** The encoded operation's address. */
-    public long operation() {
+    public long operationAddress() {
         return operationAddresses[partIndex];
     }
 
     /** The index of the operation among those that were executed atomically, from 0. */
-    public int part() {
+    public int partIndex() {
         return partIndex;
     }
 
     /** The number of operations executed atomically. */
-    public int parts() {
+    public int partCount() {
         return currentPartCount;
     }
 
     /** The address of another operation of the same atomic group. */
-    public long operation(int index) {
+    public long operationAddress(int index) {
         return operationAddresses[index];
     }
 
@@ -305,7 +305,7 @@ public final class WalTailer implements Closeable {
      * Returns the native address of the record found by {@link #nextRecord}, in {@link WalRecordFormat}. It is valid
      * until the tailer advances.
      */
-    public long record() throws IOException {
+    public long recordAddress() throws IOException {
         return Objects.requireNonNull(reader).record();
     }
 
@@ -321,23 +321,23 @@ public final class WalTailer implements Closeable {
      * Returns an upper bound of the bytes from the start of the current record to this position. If the position is not
      * in the open segment, the result is Long.MAX_VALUE / 2.
      */
-    public long bytesLeft(WalPosition end) {
+    public long bytesLeftUpperBound(WalPosition end) {
         WalSegmentReader current = reader;
         return current == null || segment != end.segment() ? Long.MAX_VALUE / 2 : end.offset() - current.offset();
     }
 
     /** The position at which reading started. All operations before it are skipped. */
-    public WalPosition start() {
+    public WalPosition startPosition() {
         return start;
     }
 
     /** The number of operations so far, without those that were skipped. */
-    public long operations() {
-        return operations;
+    public long operationCount() {
+        return operationCount;
     }
 
     /** The sequences up to which all operations were returned or skipped. */
-    public ShardSequenceVector position() {
+    public ShardSequenceVector consumedSequences() {
         long[] position = startSequences.clone();
         for (int shard = 0; shard < position.length; shard++) {
             position[shard] = Math.max(position[shard], readSequences[shard]);

@@ -55,7 +55,7 @@ final class WalWriter {
         if (position == end || ring.lengthWordAt(position) == 0) {
             return false;
         }
-        chain.writeMark(clock.millis());
+        chain.writeSyncMarkIfAdvanced(clock.millis());
         while (position < end) {
             long lengthWord = ring.lengthWordAt(position);
             if (lengthWord == 0) {
@@ -142,7 +142,7 @@ final class WalWriter {
 
     /** Writes a mark record with the synced position. Called when there is nothing else to write. */
     void markIdle() throws IOException {
-        chain.writeMark(clock.millis());
+        chain.writeSyncMarkIfAdvanced(clock.millis());
     }
 
     /** Closes the log; everything must be written and synced before. */

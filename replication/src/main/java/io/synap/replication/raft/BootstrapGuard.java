@@ -82,7 +82,7 @@ public final class BootstrapGuard {
 
     private static boolean hasCluster(RaftGroupClient client, ClusterMember node) {
         try {
-            return client.discover(node) == RaftGroupClient.BootstrapStage.EXISTS;
+            return client.discoverAndAdoptCluster(node) == RaftGroupClient.BootstrapStage.EXISTS;
         } catch (IOException e) {
             LOG.debug("{} does not answer", node, e);
             return false;

@@ -38,7 +38,7 @@ final class ClusterJoiner implements AutoCloseable {
     /** Adds a Raft group to the local Ratis server. */
     @FunctionalInterface
     interface GroupAction {
-        void apply(RaftGroup groupClient) throws IOException;
+        void apply(RaftGroup raftGroup) throws IOException;
     }
 
     /**
@@ -77,7 +77,7 @@ final class ClusterJoiner implements AutoCloseable {
     private long pollDelayMillis = POLL_MILLIS;
 
     /** The time since which another reachable member has this server's name; 0 if there is no conflict. */
-    private long nameConflictNanos;
+    private long nameConflictSinceNanos;
 
     private String lastWarning = "";
 
@@ -113,7 +113,7 @@ final class ClusterJoiner implements AutoCloseable {
             RaftGroupClient.BootstrapStage stage = null;
             while (stage == null) {
                 try {
-                    stage = groupClient.discover(other);
+                    stage = groupClient.discoverAndAdoptCluster(other);
                 } catch (RaftGroupClient.MemberListMismatchException e) {
                     throw e;
                 } catch (IOException e) {
@@ -142,7 +142,7 @@ final class ClusterJoiner implements AutoCloseable {
         try {
             boolean done = false;
             while (!done && !closing.await(pollDelayMillis, TimeUnit.MILLISECONDS)) {
-                done = poll();
+                done = tryBootstrapOrJoin();
             }
             if (done) {
                 membership.promote();
@@ -155,7 +155,7 @@ final class ClusterJoiner implements AutoCloseable {
     }
 
     /** Makes one attempt to bootstrap or join. Returns whether this server has become a voter. */
-    private boolean poll() throws IOException {
+    private boolean tryBootstrapOrJoin() throws IOException {
         pollDelayMillis = POLL_MILLIS;
         List<ClusterMember> unreachable = new ArrayList<>();
         boolean isBootstrapMember = groupClient.bootstrapMember().equals(self.name());
@@ -164,9 +164,9 @@ final class ClusterJoiner implements AutoCloseable {
         for (ClusterMember other : groupClient.otherMembers(self.name())) {
             RaftGroupClient.BootstrapStage stage;
             try {
-                stage = groupClient.discover(other);
+                stage = groupClient.discoverAndAdoptCluster(other);
             } catch (RaftGroupClient.MemberListMismatchException e) {
-                warnOnce("the cluster cannot be bootstrapped: " + e.getMessage());
+                warnIfReasonChanged("the cluster cannot be bootstrapped: " + e.getMessage());
                 return false;
             } catch (IOException e) {
                 LOG.debug("{} does not answer yet", other.name(), e);
@@ -174,7 +174,7 @@ final class ClusterJoiner implements AutoCloseable {
                 continue;
             }
             if (stage == RaftGroupClient.BootstrapStage.EXISTS) {
-                return join(other.name());
+                return tryJoinExistingCluster(other.name());
             }
             bootstrapping |= stage == RaftGroupClient.BootstrapStage.BOOTSTRAPPING;
         }
@@ -186,20 +186,21 @@ final class ClusterJoiner implements AutoCloseable {
                 && !bootstrapGuard.directoryContainsAll(groupClient.members());
         String discoveredMember = membership.state() == State.EMPTY ? bootstrapGuard.findCluster(groupClient) : null;
         if (discoveredMember != null) {
-            return join(discoveredMember);
+            return tryJoinExistingCluster(discoveredMember);
         }
         if (!unreachable.isEmpty() && System.nanoTime() - startNanos > GRACE_NANOS) {
-            warnOnce("this server waits for members that do not answer: " + unreachable);
+            warnIfReasonChanged("this server waits for members that do not answer: " + unreachable);
         }
         if (membership.state() != State.EMPTY || !unreachable.isEmpty()) {
             return false;
         }
         if (bootstrapGuard.isForbidden()) {
-            warnOnce("the members that this server has discovered belong to no cluster; start it with an empty folder");
+            warnIfReasonChanged(
+                    "the members that this server has discovered belong to no cluster; start it with an empty folder");
             return false;
         }
         if (!bootstrapping && isBootstrapMember) {
-            warnOnce("a spare cannot bootstrap a cluster; start the others with a list that does not name it"
+            warnIfReasonChanged("a spare cannot bootstrap a cluster; start the others with a list that does not name it"
                     + " (cluster.nodes)");
         }
         List<ClusterMember> initialVoters = groupClient.initialVoters();
@@ -211,7 +212,7 @@ final class ClusterJoiner implements AutoCloseable {
     }
 
     private void bootstrap(List<ClusterMember> initialVoters) throws IOException {
-        RaftGroup initialGroup = groupClient.withMembers(initialVoters);
+        RaftGroup initialGroup = groupClient.raftGroupOf(initialVoters);
         LOG.info("bootstrapping the cluster {}", initialGroup);
         if (promotion.spare()) {
             LOG.warn("this server votes, because the others have it in cluster.nodes; to let it stand by, remove it"
@@ -222,10 +223,10 @@ final class ClusterJoiner implements AutoCloseable {
     }
 
     /** Takes the next step of joining an existing cluster. Returns whether this server has become a voter. */
-    private boolean join(String contactedMember) throws IOException {
+    private boolean tryJoinExistingCluster(String contactedMember) throws IOException {
         ClusterStatus status;
         try {
-            status = groupClient.status();
+            status = groupClient.fetchClusterStatus();
         } catch (IOException e) {
             LOG.debug("the cluster does not answer", e);
             warnIfStillLeaderless(contactedMember);
@@ -249,16 +250,16 @@ final class ClusterJoiner implements AutoCloseable {
             return true;
         }
         if (ownListing == null || !ownListing.reachable()) {
-            nameConflictNanos = 0;
+            nameConflictSinceNanos = 0;
         } else {
             // Either the leader heard from this server just before it restarted, or another server has the same name.
-            nameConflictNanos = nameConflictNanos == 0 ? System.nanoTime() : nameConflictNanos;
-            if (System.nanoTime() - nameConflictNanos > GRACE_NANOS) {
+            nameConflictSinceNanos = nameConflictSinceNanos == 0 ? System.nanoTime() : nameConflictSinceNanos;
+            if (System.nanoTime() - nameConflictSinceNanos > GRACE_NANOS) {
                 throw ownListing.member().nameConflictException();
             }
             return false;
         }
-        ensureCompatible(status.leader());
+        requireCompatibleLeader(status.leader());
         try {
             if (ownListing != null) {
                 LOG.info("this server has lost its data, so it does not vote before a full sync");
@@ -267,7 +268,7 @@ final class ClusterJoiner implements AutoCloseable {
                 groupClient.changeMembers(status.votersExcept(self.name()), status);
                 return false;
             }
-            Optional<VoterPromotion.Vacancy> vacancy = membership.needsFullSync(groupClient.id())
+            Optional<VoterPromotion.Vacancy> vacancy = membership.needsFullSync(groupClient.clusterIdText())
                     ? Optional.empty()
                     : promotion.vacancy(groupClient, self.name(), status);
             if (vacancy.isPresent()) {
@@ -292,7 +293,7 @@ final class ClusterJoiner implements AutoCloseable {
     private void requestPromotion(VoterPromotion.Vacancy vacancy, ClusterStatus status) throws IOException {
         if (!membership.hasRaftGroup()) {
             // Add the Raft group without peers. The leader replicates the configuration to this server.
-            membership.startCatchUp(() -> actions.join().apply(groupClient.withMembers(List.of())));
+            membership.startCatchUp(() -> actions.join().apply(groupClient.raftGroupOf(List.of())));
         }
         if (!vacancy.replaced().isEmpty()) {
             LOG.warn("{} has not answered the leader for too long, so this server replaces it", vacancy.replaced());
@@ -310,14 +311,14 @@ final class ClusterJoiner implements AutoCloseable {
     /** Warns, after the grace period, that the cluster has no leader to admit this server. */
     private void warnIfStillLeaderless(String member) {
         if (System.nanoTime() - startNanos > GRACE_NANOS) {
-            warnOnce(member
+            warnIfReasonChanged(member
                     + " belongs to a cluster without a leader, which this server cannot join; start a majority of its"
                     + " members, or " + member + " with its own folder if it has that of another cluster");
         }
     }
 
     /** Logs why this server is waiting, unless the reason is unchanged. */
-    private void warnOnce(String reason) {
+    private void warnIfReasonChanged(String reason) {
         if (!lastWarning.equals(reason)) {
             LOG.warn("{}", reason);
             lastWarning = reason;
@@ -330,10 +331,10 @@ final class ClusterJoiner implements AutoCloseable {
         }
     }
 
-    private void ensureCompatible(String leader) throws IOException {
+    private void requireCompatibleLeader(String leader) throws IOException {
         MemberCapabilities leaderCapabilities;
         try {
-            leaderCapabilities = groupClient.fetchStatus(leader).capabilities();
+            leaderCapabilities = groupClient.fetchMemberStatus(leader).capabilities();
         } catch (IOException e) {
             LOG.debug("{} does not answer", leader, e);
             return;

@@ -51,7 +51,7 @@ public final class ClusterQuorumRecovery implements Closeable {
     /**
      * The first line of the marker file of a recovery in progress. The second line is the id of the recovered cluster.
      */
-    private static final String HEADER = "synap-recovering 1\n";
+    private static final String MARKER_HEADER = "synap-recovering 1\n";
 
     /** The name prefix of the folder that keeps the former Raft log. */
     private static final String FORMER_LOG_PREFIX = "consensus-former-";
@@ -86,7 +86,7 @@ public final class ClusterQuorumRecovery implements Closeable {
         Path marker = directory.resolve(FormerMemberFence.RECOVERING);
         if (files.exists(marker)) {
             newClusterId = RaftGroupId.valueOf(UUID.fromString(ChecksummedTextFile.read(files, marker)
-                    .substring(HEADER.length())
+                    .substring(MARKER_HEADER.length())
                     .strip()));
         } else if (id == null || ReplicaOfState.wasReplica(files, directory)) {
             throw new IOException(directory + " is not the folder of a voter, or was in a full sync. To use its data,"
@@ -113,7 +113,8 @@ public final class ClusterQuorumRecovery implements Closeable {
      * @throws IOException if a former member is running, because it may have a longer log, be part of a quorum, or be
      *     recovered already
      */
-    public Plan plan(RaftGroupClient.@Nullable Tls tls, List<String> assumedDown) throws IOException {
+    public Plan verifyMembersDownAndPlan(RaftGroupClient.@Nullable Tls tls, List<String> assumedDown)
+            throws IOException {
         RaftLogTail.Summary tail =
                 RaftLogTail.read(files, directory, persistence.recovery().sequences(), _ -> {});
         long time =
@@ -124,7 +125,7 @@ public final class ClusterQuorumRecovery implements Closeable {
         if (formerClusterId == null) {
             return new Plan(List.of(), tail, newest, 0);
         }
-        List<ClusterMember> members = RaftNode.storedMembers(directory, formerClusterId);
+        List<ClusterMember> members = RaftNode.readStoredVoters(directory, formerClusterId);
         if (members.isEmpty() && AppliedIndex.BOOTSTRAP.equals(AppliedIndex.read(files, directory))) {
             throw new IOException(directory + " was recovered already; start its server");
         }
@@ -140,7 +141,7 @@ public final class ClusterQuorumRecovery implements Closeable {
         }
         // The stored match indexes give the highest Raft index that this member knew to be committed.
         MatchIndexes matchIndexes = new MatchIndexes();
-        matchIndexes.read(files, RaftNode.folder(directory, formerClusterId));
+        matchIndexes.read(files, RaftNode.raftStorageDirectory(directory, formerClusterId));
         return new Plan(members, tail, newest, Math.max(0, matchIndexes.highest() - tail.index()));
     }
 
@@ -159,7 +160,7 @@ public final class ClusterQuorumRecovery implements Closeable {
             RaftGroupClient group, ClusterMember member, RaftGroupId formerClusterId) throws IOException {
         Optional<RaftGroupId> id;
         try {
-            id = group.clusterId(member);
+            id = group.fetchClusterId(member);
         } catch (IOException e) {
             throw new IOException(
                     member + " accepts connections but does not answer, so it may run. Pass the member's"
@@ -185,11 +186,11 @@ public final class ClusterQuorumRecovery implements Closeable {
     public void recover(boolean withTail) throws IOException {
         // Write the marker first: once the folder has uncommitted operations, it must never rejoin the former cluster.
         ChecksummedTextFile.write(
-                files, directory, FormerMemberFence.RECOVERING, HEADER + newClusterId.getUuid() + "\n");
+                files, directory, FormerMemberFence.RECOVERING, MARKER_HEADER + newClusterId.getUuid() + "\n");
         Path raftDirectory = directory.resolve(AppliedIndex.RAFT_DIRECTORY);
         if (formerClusterId != null) {
             if (withTail) {
-                applyTail();
+                branchHistoryAndApplyTail();
             }
             // Start a new epoch, because clients may hold the versions and offsets of lost writes.
             var _ = persistence.promote();
@@ -200,7 +201,8 @@ public final class ClusterQuorumRecovery implements Closeable {
         AppliedIndex.BOOTSTRAP.write(files, directory);
         FileUtils.deleteFully(raftDirectory);
         try (RaftStorage storage = RaftStorage.newBuilder()
-                .setDirectory(RaftNode.folder(directory, newClusterId).toFile())
+                .setDirectory(
+                        RaftNode.raftStorageDirectory(directory, newClusterId).toFile())
                 .setOption(RaftStorage.StartupOption.FORMAT)
                 .setStorageFreeSpaceMin(SizeInBytes.ZERO)
                 .build()) {
@@ -214,15 +216,18 @@ public final class ClusterQuorumRecovery implements Closeable {
         files.syncDirectory(directory);
     }
 
-    private void applyTail() throws IOException {
-        ShardSequenceVector logged = persistence.recovery().sequences();
+    private void branchHistoryAndApplyTail() throws IOException {
+        ShardSequenceVector loggedSequences = persistence.recovery().sequences();
         // Start another replication history. The former cluster may have committed other operations than this tail, so
         // its replicas must not treat the two as the same log.
         var _ = persistence
                 .manifest()
                 .change(manifest -> manifest.branched(
-                        ReplicationHistoryId.random(random), logged, ReplicationHistory.Cause.REPAIR, clock.millis()));
-        var _ = RaftLogTail.read(files, directory, logged, record -> {
+                        ReplicationHistoryId.random(random),
+                        loggedSequences,
+                        ReplicationHistory.Cause.REPAIR,
+                        clock.millis()));
+        var _ = RaftLogTail.read(files, directory, loggedSequences, record -> {
             persistence.historyFiles().awaitRecoveryCapacity();
             replay(record);
             persistence.log().awaitCapacity(record.bytes());

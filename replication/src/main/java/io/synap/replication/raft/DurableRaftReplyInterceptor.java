@@ -38,7 +38,7 @@ final class DurableRaftReplyInterceptor implements ServerInterceptor {
 
     private Object toDurableReply(Object reply) {
         if (reply instanceof RequestVoteReplyProto vote && vote.getServerReply().getSuccess()) {
-            stateMachine.recordVote();
+            stateMachine.syncAndRecordVote();
         } else if (reply instanceof AppendEntriesReplyProto appendReply
                 && appendReply.getResult() == AppendResult.SUCCESS) {
             RaftLog log = stateMachine.division().getRaftLog();

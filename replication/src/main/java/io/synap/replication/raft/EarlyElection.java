@@ -133,7 +133,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         return electionsStarted.sum();
     }
 
-    FormerLeaderLease lease() {
+    FormerLeaderLease formerLeaderLease() {
         return lease;
     }
 
@@ -185,7 +185,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     }
 
     /** Returns this member's response to a suspicion poll. */
-    LeaderSuspicion suspicion() {
+    LeaderSuspicion ownSuspicion() {
         RaftServer.Division member = division;
         if (member == null) {
             return LeaderSuspicion.getDefaultInstance();
@@ -209,7 +209,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
             Optional<RaftPeerId> leader = leader();
             try {
                 if (thread != null && member != null && leader.isPresent() && enabled.getAsBoolean()) {
-                    check(member, leader.get());
+                    startElectionOrPollPeers(member, leader.get());
                 }
             } catch (IOException | RuntimeException e) {
                 LOG.warn("an early election cannot start, so the election timeout applies", e);
@@ -222,7 +222,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
      * Starts an election if this member is the candidate. Otherwise polls the followers and probes the leader, as
      * needed.
      */
-    private void check(RaftServer.Division member, RaftPeerId leader) throws IOException {
+    private void startElectionOrPollPeers(RaftServer.Division member, RaftPeerId leader) throws IOException {
         long term = member.getInfo().getCurrentTerm();
         if (!suspecting) {
             suspectingSinceNanos = System.nanoTime();
@@ -244,7 +244,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                 || configuration.getPeer(member.getId()) == null) {
             return;
         }
-        List<ClusterMember> voters = RaftGroupClient.members(configuration.getCurrentPeers());
+        List<ClusterMember> voters = RaftGroupClient.toClusterMembers(configuration.getCurrentPeers());
         responses.values().removeIf(response -> System.nanoTime() - response.requestedNanos() > RESPONSE_AGE_NANOS_MAX);
         if (suspecting && tryStartElection(member, leader, voters)) {
             return;
@@ -252,7 +252,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         for (ClusterMember voter : voters) {
             if (voter.id().equals(leader)) {
                 if (detector.needsProbe()) {
-                    callAsync(voter, this::probe);
+                    callAsync(voter, this::probeLeaderPort);
                 }
             } else if (pollsFollowers
                     && !voter.id().equals(member.getId())
@@ -271,10 +271,10 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         // Responses are expected from all voters except two: this member and the leader.
         boolean awaitsStragglers = others.size() < voters.size() - 2
                 && System.nanoTime() - suspectingSinceNanos < STRAGGLER_WAIT_NANOS_MAX;
-        LeaderSuspicion ownSuspicion = suspicion();
+        LeaderSuspicion ownSuspicion = ownSuspicion();
         if (awaitsStragglers
                 || declinesCandidacy.getAsBoolean()
-                || !isCandidate(ClusterMember.name(member.getId()), ownSuspicion, others, voters.size())) {
+                || !shouldStartElection(ClusterMember.name(member.getId()), ownSuspicion, others, voters.size())) {
             return false;
         }
         attemptedTerm = ownSuspicion.getTerm();
@@ -299,8 +299,8 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     }
 
     /** Whether a majority suspects the leader of this member's term, and this member has the newest log. The first name wins a tie. */
-    static boolean isCandidate(
-            String self, LeaderSuspicion ownSuspicion, Map<String, LeaderSuspicion> others, int voters) {
+    static boolean shouldStartElection(
+            String self, LeaderSuspicion ownSuspicion, Map<String, LeaderSuspicion> others, int voterCount) {
         int suspectingCount = 1;
         for (Map.Entry<String, LeaderSuspicion> entry : others.entrySet()) {
             LeaderSuspicion other = entry.getValue();
@@ -314,7 +314,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                 suspectingCount++;
             }
         }
-        return ownSuspicion.getSuspects() && 2 * suspectingCount > voters;
+        return ownSuspicion.getSuspects() && 2 * suspectingCount > voterCount;
     }
 
     private void callAsync(ClusterMember other, RaftGroupClient.MemberRpc rpc) {
@@ -331,7 +331,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         }
     }
 
-    private void probe(ClusterMember leader) throws IOException {
+    private void probeLeaderPort(ClusterMember leader) throws IOException {
         // This count lets the detector ignore the probe if an append arrives meanwhile.
         long appends = detector.appendCount();
         try (Socket socket = new Socket()) {

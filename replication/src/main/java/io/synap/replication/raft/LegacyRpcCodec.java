@@ -42,7 +42,7 @@ final class LegacyRpcCodec {
 
     private LegacyRpcCodec() {}
 
-    static String printRequest(MemberRequest request) {
+    static String encodeRequest(MemberRequest request) {
         return switch (request.getRpcCase()) {
             case STATUS -> "";
             case TRANSFER -> {
@@ -54,8 +54,8 @@ final class LegacyRpcCodec {
                 DivergenceReport report = request.getDivergence();
                 yield DIVERGENCE + report.getTerm() + " " + report.getNumber() + " " + report.getMember();
             }
-            case SPARES -> SPARES + printSpares(request.getSpares());
-            case MATCH_INDEXES -> MATCH_INDEXES + printMatchIndexes(request.getMatchIndexes());
+            case SPARES -> SPARES + encodeSpares(request.getSpares());
+            case MATCH_INDEXES -> MATCH_INDEXES + encodeMatchIndexes(request.getMatchIndexes());
             case SUSPICION, RPC_NOT_SET -> MEMBERSHIP_REQUEST;
         };
     }
@@ -85,13 +85,13 @@ final class LegacyRpcCodec {
         return request.build();
     }
 
-    static String printResponse(MemberResponse response) {
+    static String encodeResponse(MemberResponse response) {
         return switch (response.getResultCase()) {
-            case STATUS -> printStatus(MembershipRpcCodec.fromProto(response.getStatus()));
+            case STATUS -> encodeStatus(MembershipRpcCodec.fromProto(response.getStatus()));
             case TRANSFERRED -> "";
             case MATCHES_LEADER -> String.valueOf(response.getMatchesLeader());
-            case SPARES -> MEMBERSHIP_RESPONSE + printSpares(response.getSpares());
-            case MATCH_INDEXES -> MEMBERSHIP_RESPONSE + printMatchIndexes(response.getMatchIndexes());
+            case SPARES -> MEMBERSHIP_RESPONSE + encodeSpares(response.getSpares());
+            case MATCH_INDEXES -> MEMBERSHIP_RESPONSE + encodeMatchIndexes(response.getMatchIndexes());
             case SUSPICION, RESULT_NOT_SET -> MEMBERSHIP_RESPONSE;
         };
     }
@@ -118,7 +118,7 @@ final class LegacyRpcCodec {
      * Encodes a status as one line of space-separated fields, an optional line with the applied index, an empty line,
      * and the capabilities.
      */
-    private static String printStatus(MemberStatus status) {
+    private static String encodeStatus(MemberStatus status) {
         AppliedIndex appliedIndex = status.appliedIndex();
         return "%d %d %s %d %s %d %d %d %b %b\n%s\n%s"
                 .formatted(
@@ -133,11 +133,11 @@ final class LegacyRpcCodec {
                         status.time().estimated(),
                         status.requiresToken(),
                         appliedIndex == null ? "" : appliedIndex.print(),
-                        printCapabilities(status.capabilities()));
+                        encodeCapabilities(status.capabilities()));
     }
 
     /**
-     * Parses the format of {@link #printStatus}.
+     * Parses the format of {@link #encodeStatus}.
      *
      * @throws IllegalArgumentException if the text is malformed
      */
@@ -171,10 +171,10 @@ final class LegacyRpcCodec {
      * Encodes a line with the version, the highest supported feature level and the active level, followed by one line
      * for each limit.
      */
-    private static String printCapabilities(MemberCapabilities member) {
-        StringBuilder lines =
-                new StringBuilder("%s %d %d\n".formatted(member.version(), member.levelMax(), member.level()));
-        member.limits().forEach((name, value) -> lines.append(name + " " + value + "\n"));
+    private static String encodeCapabilities(MemberCapabilities capabilities) {
+        StringBuilder lines = new StringBuilder(
+                "%s %d %d\n".formatted(capabilities.version(), capabilities.levelMax(), capabilities.level()));
+        capabilities.limits().forEach((name, value) -> lines.append(name + " " + value + "\n"));
         return lines.toString();
     }
 
@@ -189,10 +189,10 @@ final class LegacyRpcCodec {
         return new MemberCapabilities(words[0], Integer.parseInt(words[1]), Integer.parseInt(words[2]), limits);
     }
 
-    private static String printSpares(SpareList spares) {
+    private static String encodeSpares(SpareList spares) {
         return MembershipRpcCodec.fromProto(spares).stream()
                 .map(spare -> spare.member() + " " + spare.reachable() + " " + spare.lag() + "\n"
-                        + printCapabilities(spare.capabilities()))
+                        + encodeCapabilities(spare.capabilities()))
                 .collect(Collectors.joining(SPARE_SEPARATOR));
     }
 
@@ -213,7 +213,7 @@ final class LegacyRpcCodec {
                 parseCapabilities(parts[1]));
     }
 
-    private static String printMatchIndexes(MatchIndexList proto) {
+    private static String encodeMatchIndexes(MatchIndexList proto) {
         MatchIndexes indexes = new MatchIndexes();
         indexes.merge(proto);
         return indexes.print();

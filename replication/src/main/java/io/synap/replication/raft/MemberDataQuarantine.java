@@ -136,7 +136,7 @@ public final class MemberDataQuarantine {
      */
     private static boolean awaitOtherLeader(RaftGroupClient group, String self) {
         long deadline = System.nanoTime() + LEADER_WAIT_NANOS_MAX;
-        while (!group.hasLeaderWithout(self)) {
+        while (!group.hasLeaderOtherThan(self)) {
             if (System.nanoTime() - deadline > 0) {
                 return false;
             }

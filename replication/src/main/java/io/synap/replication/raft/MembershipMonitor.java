@@ -95,22 +95,22 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * @throws MemberDataQuarantine.RolledBackException if the log ends before this member's match index
      * @throws IOException if the cluster was recovered without this member
      */
-    void ensureNotRolledBack(long lastLogIndex) throws IOException {
+    void runStartupSafetyChecks(long lastLogIndex) throws IOException {
         matchIndexes.read(promotion.files(), raftFolder());
         // Run both rounds of RPCs in parallel, because each waits for unreachable members.
-        CompletableFuture<Map<String, RaftGroupId>> ids =
-                CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
+        CompletableFuture<Map<String, RaftGroupId>> clusterIds =
+                CompletableFuture.supplyAsync(() -> group.fetchClusterIds(self), Thread::startVirtualThread);
         lastIndexAtStartup = OptionalLong.of(lastLogIndex);
         group.callOthers(self, other -> {
             matchIndexes.exchange(group, other.name());
             rollbackCheckedWith.add(other.id());
         });
-        fenceIfSuperseded(ids.join());
+        fenceIfSuperseded(clusterIds.join());
         // Only the first start after a quorum recovery has no stored Raft configuration. Check then that no other
         // member was recovered too, which would be a split brain.
-        if (RaftNode.storedMembers(promotion.directory(), group.raftGroup().getGroupId())
+        if (RaftNode.readStoredVoters(promotion.directory(), group.raftGroup().getGroupId())
                 .isEmpty()) {
-            FormerMemberFence.ensureOnlyRecovery(group.raftGroup().getGroupId(), ids.join());
+            FormerMemberFence.ensureOnlyRecovery(group.raftGroup().getGroupId(), clusterIds.join());
         }
         // Persist the indexes, so that the next start detects the rollback even if no member responds.
         matchIndexes.write(promotion.files(), raftFolder());
@@ -146,7 +146,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                 || group.raftGroup().getPeer(sender) == null) {
             return;
         }
-        if (!exchangeWith(sender)) {
+        if (!tryExchangeMatchIndexes(sender)) {
             // Omit the cause: Ratis serializes this exception, and gRPC exceptions are not serializable.
             throw new IOException(ClusterMember.name(sender) + " does not answer the rollback check");
         }
@@ -168,7 +168,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * because a candidate retries sooner than an exchange times out. With a TLS handshake for each retry, members that
      * are short of CPU would complete no exchange and elect no leader.
      */
-    private boolean exchangeWith(RaftPeerId sender) {
+    private boolean tryExchangeMatchIndexes(RaftPeerId sender) {
         CompletableFuture<Boolean> exchange = new CompletableFuture<>();
         CompletableFuture<Boolean> inFlight = exchanges.putIfAbsent(sender, exchange);
         if (inFlight != null) {
@@ -232,7 +232,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     }
 
     private Path raftFolder() {
-        return RaftNode.folder(promotion.directory(), group.raftGroup().getGroupId());
+        return RaftNode.raftStorageDirectory(
+                promotion.directory(), group.raftGroup().getGroupId());
     }
 
     /** Returns the local Ratis member; empty until it has opened its log. */
@@ -248,7 +249,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     }
 
     /** Records the heartbeats of spares, and returns all known spares. */
-    SpareList onHeartbeats(SpareList heartbeats) {
+    SpareList recordHeartbeatsAndListSpares(SpareList heartbeats) {
         long now = System.nanoTime();
         MembershipRpcCodec.fromProto(heartbeats).forEach(spare -> spares.onHeartbeat(spare, now));
         group.members().forEach(member -> spares.remove(member.name()));
@@ -256,7 +257,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     }
 
     /** Merges the match indexes of another member, and returns the result. */
-    MatchIndexList onMatchIndexes(MatchIndexList received) {
+    MatchIndexList mergeMatchIndexesAndCheckRollback(MatchIndexList received) {
         matchIndexes.merge(received);
         division().ifPresent(this::failIfRolledBack);
         return matchIndexes.toProto();
@@ -296,12 +297,12 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                         && division()
                                 .filter(MembershipMonitor::hasUnreachableMember)
                                 .isPresent()) {
-                    fenceIfSuperseded(group.clusterIds(self));
+                    fenceIfSuperseded(group.fetchClusterIds(self));
                 }
                 if (i % CHECKS_PER_SAVE == 0) {
                     saveMatchIndexes(false);
                 }
-                checkMembership();
+                handleMembershipLoss();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -326,16 +327,16 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * Fences this data directory and throws if another member's cluster id shows that the cluster was recovered without
      * this member.
      */
-    private void fenceIfSuperseded(Map<String, RaftGroupId> ids) throws IOException {
+    private void fenceIfSuperseded(Map<String, RaftGroupId> clusterIds) throws IOException {
         FormerMemberFence.fenceIfSuperseded(
-                group.raftGroup().getGroupId(), ids.values(), promotion.files(), promotion.directory());
+                group.raftGroup().getGroupId(), clusterIds.values(), promotion.files(), promotion.directory());
     }
 
     /**
      * Starts a full sync if this server was replaced, or was rejected while joining. Throws if it was removed or Ratis
      * has stopped.
      */
-    private void checkMembership() throws IOException {
+    private void handleMembershipLoss() throws IOException {
         Optional<RaftServer.Division> localDivision = division();
         boolean stopped = localDivision
                 .filter(division -> division.getInfo().getLifeCycleState().isClosingOrClosed())
@@ -350,7 +351,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         }
         if (membership.state() == State.REJECTED) {
             // Ratis closes a joining server that loses the leader before it was added.
-            statusWithLeader().ifPresent(this::fullSyncFromLeader);
+            fetchStatusIfLeaderKnown().ifPresent(this::requestFullSyncFromLeader);
             return;
         }
         if (membership.state() == State.REMOVED) {
@@ -372,17 +373,17 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
             return false;
         }
         Optional<ClusterStatus> statusWithoutSelf =
-                statusWithLeader().filter(status -> status.member(self).isEmpty());
+                fetchStatusIfLeaderKnown().filter(status -> status.member(self).isEmpty());
         statusWithoutSelf.ifPresent(status -> {
             LOG.warn("a spare has replaced this server, which stands by from here on");
-            fullSyncFromLeader(status);
+            requestFullSyncFromLeader(status);
         });
         return statusWithoutSelf.isPresent();
     }
 
-    private Optional<ClusterStatus> statusWithLeader() {
+    private Optional<ClusterStatus> fetchStatusIfLeaderKnown() {
         try {
-            return Optional.of(group.status(group.otherMembers(self)))
+            return Optional.of(group.fetchClusterStatus(group.otherMembers(self)))
                     .filter(status -> !status.leader().isEmpty());
         } catch (IOException e) {
             LOG.debug("no other member answers", e);
@@ -390,7 +391,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         }
     }
 
-    private void fullSyncFromLeader(ClusterStatus status) {
+    private void requestFullSyncFromLeader(ClusterStatus status) {
         group.setMembers(status);
         roleListener.onFullSyncNeeded(status.leader());
     }
@@ -401,13 +402,13 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * @throws IOException if most members belong to another cluster, which means that this server has the wrong folder
      */
     private void checkClusterIds() throws IOException {
-        Map<String, RaftGroupId> ids = group.clusterIds(self);
-        fenceIfSuperseded(ids);
+        Map<String, RaftGroupId> clusterIds = group.fetchClusterIds(self);
+        fenceIfSuperseded(clusterIds);
         RaftGroupId ownId = group.raftGroup().getGroupId();
         // Ignore members of this cluster, and of the cluster that it was recovered from, because those fence
         // themselves.
-        ids.values().removeIf(id -> id.equals(ownId) || FormerMemberFence.supersedes(ownId, id));
-        List<String> foreignNames = List.copyOf(ids.keySet());
+        clusterIds.values().removeIf(id -> id.equals(ownId) || FormerMemberFence.supersedes(ownId, id));
+        List<String> foreignNames = List.copyOf(clusterIds.keySet());
         if (2 * foreignNames.size() > group.raftGroup().getPeers().size()) {
             throw new IOException(
                     "the folder of this server belongs to another cluster than " + String.join(" and ", foreignNames)

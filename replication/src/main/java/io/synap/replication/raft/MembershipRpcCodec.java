@@ -53,7 +53,7 @@ final class MembershipRpcCodec {
             return MemberResponse.parseFrom(body(response));
         }
         if (!request.hasStatus()) {
-            response = channel.send(ByteString.copyFromUtf8(LegacyRpcCodec.printRequest(request)));
+            response = channel.send(ByteString.copyFromUtf8(LegacyRpcCodec.encodeRequest(request)));
         }
         return LegacyRpcCodec.parseResponse(request, response.toStringUtf8());
     }
@@ -63,7 +63,7 @@ final class MembershipRpcCodec {
             ByteString request, Function<MemberRequest, CompletableFuture<MemberResponse>> handler) {
         if (!isProtobuf(request)) {
             return handler.apply(LegacyRpcCodec.parseRequest(request.toStringUtf8()))
-                    .thenApply(response -> ByteString.copyFromUtf8(LegacyRpcCodec.printResponse(response)));
+                    .thenApply(response -> ByteString.copyFromUtf8(LegacyRpcCodec.encodeResponse(response)));
         }
         try {
             return handler.apply(MemberRequest.parseFrom(body(request))).thenApply(MembershipRpcCodec::encode);

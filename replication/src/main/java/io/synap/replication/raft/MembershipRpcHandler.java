@@ -53,11 +53,13 @@ final class MembershipRpcHandler {
                 response.setMatchesLeader(
                         roleListener.onDivergence(report.getMember(), report.getTerm(), report.getNumber()));
             }
-            case SPARES -> response.setSpares(Objects.requireNonNull(monitor).onHeartbeats(request.getSpares()));
+            case SPARES ->
+                response.setSpares(Objects.requireNonNull(monitor).recordHeartbeatsAndListSpares(request.getSpares()));
             case MATCH_INDEXES ->
-                response.setMatchIndexes(Objects.requireNonNull(monitor).onMatchIndexes(request.getMatchIndexes()));
+                response.setMatchIndexes(
+                        Objects.requireNonNull(monitor).mergeMatchIndexesAndCheckRollback(request.getMatchIndexes()));
             case SUSPICION ->
-                response.setSuspicion(Objects.requireNonNull(election).suspicion());
+                response.setSuspicion(Objects.requireNonNull(election).ownSuspicion());
             case RPC_NOT_SET -> {
                 // An RPC of a later version gets no result.
             }

@@ -95,10 +95,10 @@ public final class RaftGroupClient {
         this.clientFactory = clientFactory;
         // The random id becomes the cluster id only if this server bootstraps the cluster. Otherwise it is a
         // placeholder until the real id is known.
-        this.raftGroup = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
+        this.raftGroup = RaftGroup.valueOf(RaftGroupId.randomId(), toRaftPeers(members));
     }
 
-    static List<RaftPeer> peers(List<ClusterMember> members) {
+    static List<RaftPeer> toRaftPeers(List<ClusterMember> members) {
         return members.stream()
                 .map(member -> RaftPeer.newBuilder()
                         .setId(member.id())
@@ -108,10 +108,10 @@ public final class RaftGroupClient {
     }
 
     List<ClusterMember> members() {
-        return members(raftGroup.getPeers());
+        return toClusterMembers(raftGroup.getPeers());
     }
 
-    static List<ClusterMember> members(Collection<RaftPeer> peers) {
+    static List<ClusterMember> toClusterMembers(Collection<RaftPeer> peers) {
         return peers.stream()
                 .map(member -> new ClusterMember(ClusterMember.name(member.getId()), member.getAddress()))
                 .sorted(Comparator.comparing(ClusterMember::name))
@@ -144,14 +144,14 @@ public final class RaftGroupClient {
      * Fetches the cluster ids of the other members in parallel. Members that are unreachable or have no cluster are
      * omitted.
      */
-    Map<String, RaftGroupId> clusterIds(String self) {
+    Map<String, RaftGroupId> fetchClusterIds(String self) {
         Map<String, RaftGroupId> ids = new ConcurrentSkipListMap<>();
-        callOthers(self, other -> clusterId(other).ifPresent(id -> ids.put(other.name(), id)));
+        callOthers(self, other -> fetchClusterId(other).ifPresent(id -> ids.put(other.name(), id)));
         return ids;
     }
 
     /** The cluster that a member belongs to, if any. */
-    Optional<RaftGroupId> clusterId(ClusterMember member) throws IOException {
+    Optional<RaftGroupId> fetchClusterId(ClusterMember member) throws IOException {
         return call(
                         member.name(),
                         client -> client.getGroupManagementApi(member.id()).list())
@@ -181,12 +181,12 @@ public final class RaftGroupClient {
     }
 
     /** Returns a Raft group with this cluster's id and only these members. */
-    RaftGroup withMembers(List<ClusterMember> initialMembers) {
-        return RaftGroup.valueOf(raftGroup.getGroupId(), peers(initialMembers));
+    RaftGroup raftGroupOf(List<ClusterMember> initialMembers) {
+        return RaftGroup.valueOf(raftGroup.getGroupId(), toRaftPeers(initialMembers));
     }
 
     /** The id of the Raft group, which each bootstrap generates. It is valid once this server is a member. */
-    public String id() {
+    public String clusterIdText() {
         return raftGroup.getGroupId().getUuid().toString();
     }
 
@@ -204,7 +204,7 @@ public final class RaftGroupClient {
 
     /** Sets the members to the voters of this status. Used by a server that receives no Raft entries. */
     public void setMembers(ClusterStatus status) {
-        setMembers(peers(status.voters()));
+        setMembers(toRaftPeers(status.voters()));
     }
 
     /** Returns all members except {@code self}. */
@@ -232,10 +232,10 @@ public final class RaftGroupClient {
      * Sends an RPC to this server itself, so that a warning is logged if the other members would refuse its
      * certificate.
      */
-    public void checkCertificate(ClusterMember self) {
+    public void warnIfOwnCertificateRefused(ClusterMember self) {
         try {
             if (tls != null) {
-                var _ = newClientFor(List.of(self)).discover(self);
+                var _ = newClientFor(List.of(self)).discoverAndAdoptCluster(self);
             }
         } catch (IOException e) {
             LOG.debug("this server does not answer itself", e);
@@ -243,7 +243,7 @@ public final class RaftGroupClient {
     }
 
     /** Fetches the status of a member. */
-    public MemberStatus fetchStatus(String name) throws IOException {
+    public MemberStatus fetchMemberStatus(String name) throws IOException {
         return MembershipRpcCodec.fromProto(
                 call(name, MembershipRpcCodec.STATUS_REQUEST).getStatus());
     }
@@ -289,7 +289,7 @@ public final class RaftGroupClient {
                 .getMatchesLeader();
     }
 
-    /** Opens a connection to a member for RPCs between shard groups. Call {@link #discover} first. */
+    /** Opens a connection to a member for RPCs between shard groups. Call {@link #discoverAndAdoptCluster} first. */
     public ShardGroupRpcConnection connect(String name, Duration timeout) {
         TimeDuration ratisTimeout = TimeDuration.valueOf(timeout.toMillis(), TimeUnit.MILLISECONDS);
         return new ShardGroupRpcConnection(
@@ -302,7 +302,7 @@ public final class RaftGroupClient {
     }
 
     /** Fetches the spares that send heartbeats to this leader. */
-    public List<SpareNodeStatus> spares(String leader) throws IOException {
+    public List<SpareNodeStatus> fetchSpares(String leader) throws IOException {
         return MembershipRpcCodec.fromProto(
                 call(leader, MembershipRpcCodec.sparesRequest(List.of())).getSpares());
     }
@@ -334,11 +334,11 @@ public final class RaftGroupClient {
      *
      * @throws IOException if no member responds
      */
-    public ClusterStatus status() throws IOException {
-        return status(members());
+    public ClusterStatus fetchClusterStatus() throws IOException {
+        return fetchClusterStatus(members());
     }
 
-    ClusterStatus status(List<ClusterMember> queriedMembers) throws IOException {
+    ClusterStatus fetchClusterStatus(List<ClusterMember> queriedMembers) throws IOException {
         List<GroupInfoReply> responses = collectResponses(
                 queriedMembers.stream().map(this::fetchGroupInfo).toList(), STATUS_MILLIS_MAX);
         if (responses.isEmpty()) {
@@ -403,7 +403,7 @@ public final class RaftGroupClient {
     /**
      * Asks a member which cluster it belongs to. If it has a cluster, this client adopts that cluster's id and members.
      */
-    public BootstrapStage discover(ClusterMember member) throws IOException {
+    public BootstrapStage discoverAndAdoptCluster(ClusterMember member) throws IOException {
         Optional<GroupInfoReply> response = fetchAnyGroupInfo(member);
         if (response.isEmpty()) {
             return BootstrapStage.NONE;
@@ -418,7 +418,7 @@ public final class RaftGroupClient {
         if (!exists && peers.isEmpty()) {
             return BootstrapStage.NONE;
         }
-        if (!exists && !members(peers).equals(initialVoters())) {
+        if (!exists && !toClusterMembers(peers).equals(initialVoters())) {
             throw new MemberListMismatchException(member.name());
         }
         setClusterId(groupInfo.getGroup().getGroupId());
@@ -429,11 +429,11 @@ public final class RaftGroupClient {
     /**
      * Whether another reachable member is the leader, which means that the other members have all acknowledged writes.
      */
-    boolean hasLeaderWithout(String self) {
+    boolean hasLeaderOtherThan(String self) {
         for (ClusterMember other : otherMembers(self)) {
             try {
-                if (discover(other) == BootstrapStage.EXISTS) {
-                    ClusterStatus status = status();
+                if (discoverAndAdoptCluster(other) == BootstrapStage.EXISTS) {
+                    ClusterStatus status = fetchClusterStatus();
                     return !status.leader().equals(self)
                             && status.member(status.leader())
                                     .filter(ClusterStatus.MemberProgress::reachable)
@@ -469,7 +469,7 @@ public final class RaftGroupClient {
     }
 
     /** Removes a member permanently through {@link #changeMembers}, so that it does not return as a spare. */
-    public void remove(String name, ClusterStatus currentStatus) throws IOException {
+    public void removeMemberPermanently(String name, ClusterStatus currentStatus) throws IOException {
         MatchIndexes matchIndexes = MatchIndexes.fetch(this, currentStatus.leader());
         matchIndexes.exchangeWithOthers(this, name);
         // Members share removal records together with their match indexes. The exchange above fetched the latest index,
@@ -484,8 +484,8 @@ public final class RaftGroupClient {
             RaftClientReply reply = client.admin()
                     .setConfiguration(SetConfigurationRequest.Arguments.newBuilder()
                             .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                            .setServersInCurrentConf(peers(currentStatus.voters()))
-                            .setServersInNewConf(peers(newVoters))
+                            .setServersInCurrentConf(toRaftPeers(currentStatus.voters()))
+                            .setServersInNewConf(toRaftPeers(newVoters))
                             .build());
             if (!reply.isSuccess()) {
                 throw new IOException("the leader refuses: " + rootCauseMessage(reply), reply.getException());

@@ -82,7 +82,7 @@ final class RaftLogAppender extends GrpcLogAppender {
         } catch (RaftLogIOException e) {
             // Ratis stops an appender with an interrupt, which fails a read too.
             if (isRunning() && getServer().getStateMachine() instanceof RaftStateMachine stateMachine) {
-                stateMachine.purgeUnreadable(index, e);
+                stateMachine.schedulePurgeOfUnreadableSegment(index, e);
             }
         }
     }

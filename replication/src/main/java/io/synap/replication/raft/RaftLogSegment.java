@@ -91,8 +91,8 @@ final class RaftLogSegment {
      * @return the last index that the data directory or the remaining log contains; -1 for none
      */
     static long repair(FileStore files, Path folder, @Nullable AppliedIndex applied) throws IOException {
-        long lastIndex = repair(folder, applied == null ? -1 : applied.index());
-        if (applied == null || !conflicts(folder, applied)) {
+        long lastIndex = repairOpenSegments(folder, applied == null ? -1 : applied.index());
+        if (applied == null || !hasTermConflict(folder, applied)) {
             return lastIndex;
         }
         long index = applied.index();
@@ -130,7 +130,7 @@ final class RaftLogSegment {
      * @return the last entry that the data directory or the files contain; -1 for none
      * @throws CorruptDataException if an entry was changed after it was written
      */
-    static long repair(Path folder, long applied) throws IOException {
+    static long repairOpenSegments(Path folder, long applied) throws IOException {
         List<Path> openSegments;
         try (Stream<Path> files = Files.find(
                 folder, SEARCH_DEPTH, (path, _) -> path.getFileName().toString().startsWith(OPEN_PREFIX))) {
@@ -153,11 +153,11 @@ final class RaftLogSegment {
      * Whether the log continues after the applied entry without a gap or a conflict, so that a restart would keep it.
      */
     static boolean continuesAfter(Path folder, AppliedIndex applied) throws IOException {
-        return firstIndex(folder) <= applied.index() + 1 && !conflicts(folder, applied);
+        return firstIndex(folder) <= applied.index() + 1 && !hasTermConflict(folder, applied);
     }
 
     /** Whether the log has an entry of another term at the applied index. */
-    static boolean conflicts(Path folder, AppliedIndex applied) throws IOException {
+    static boolean hasTermConflict(Path folder, AppliedIndex applied) throws IOException {
         // BOOTSTRAP is a placeholder for data from before the cluster, and corresponds to no entry.
         long term = applied.equals(AppliedIndex.BOOTSTRAP) ? NO_TERM : termAt(folder, applied.index());
         return term != NO_TERM && term != applied.term();
@@ -236,7 +236,7 @@ final class RaftLogSegment {
      * Returns the last index of the segment with this entry; -1 if no segment follows it. The result comes from the
      * next segment's name, so the segment's own file may be missing.
      */
-    static long endOfSegment(Path segmentDirectory, long index) {
+    static long lastIndexOfSegmentContaining(Path segmentDirectory, long index) {
         // Use File.listFiles, which tolerates that Ratis renames and deletes segments concurrently.
         return Stream.of(Objects.requireNonNullElse(segmentDirectory.toFile().listFiles(), new File[0]))
                 .map(File::toPath)
@@ -281,11 +281,11 @@ final class RaftLogSegment {
      *
      * @throws CorruptDataException at an entry that was changed after it was written
      */
-    static void read(Path path, Visitor visitor) throws IOException {
+    static void forEachEntry(Path path, Visitor visitor) throws IOException {
         RaftLogSegment logSegment = new RaftLogSegment(path);
         ScanResult scan = logSegment.scan(Long.MAX_VALUE, visitor);
         if (!logSegment.isZero(scan.endOffset(), logSegment.bytes.length)) {
-            logSegment.ensureTorn(scan.endOffset(), scan.nextEntry(), /* mustBeLast= */ true);
+            logSegment.failUnlessTornWrite(scan.endOffset(), scan.nextEntry(), /* mustBeLast= */ true);
         }
     }
 
@@ -323,13 +323,13 @@ final class RaftLogSegment {
         ScanResult scan = scan(Long.MAX_VALUE, null);
         int end = scan.endOffset();
         if (isZero(end, bytes.length)) {
-            rewrite(end, bytes.length);
+            rewriteAndSync(end, bytes.length);
             return scan.nextIndex();
         }
         // If the invalid entry was already applied, an intact entry after it counts as corruption.
-        ensureTorn(end, scan.nextEntry(), scan.nextIndex() <= applied);
+        failUnlessTornWrite(end, scan.nextEntry(), scan.nextIndex() <= applied);
         LOG.warn("{}: removed an incomplete entry at {}", path, end);
-        rewrite(end, end);
+        rewriteAndSync(end, end);
         return scan.nextIndex();
     }
 
@@ -357,7 +357,7 @@ final class RaftLogSegment {
      *
      * @param mustBeLast whether an intact entry after it counts as damage
      */
-    private void ensureTorn(int start, EntryCheck entry, boolean mustBeLast) throws CorruptDataException {
+    private void failUnlessTornWrite(int start, EntryCheck entry, boolean mustBeLast) throws CorruptDataException {
         if (!hasUnwrittenPart(start, entry.end())
                 || hasFlippedBit(start, entry)
                 || (mustBeLast && isFollowedByIntactEntry(entry))) {
@@ -369,7 +369,7 @@ final class RaftLogSegment {
      * Rewrites and fsyncs the intact entries. Ratis assumes that all entries that it finds are durable, but the process
      * may have ended before the fsync, or after a failed fsync, whose pages Linux marks as clean.
      */
-    private void rewrite(int intactBytes, int fileBytes) throws IOException {
+    private void rewriteAndSync(int intactBytes, int fileBytes) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
             file.write(bytes, 0, Math.min(intactBytes, fileBytes));
             file.setLength(fileBytes);

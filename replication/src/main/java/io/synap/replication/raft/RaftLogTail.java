@@ -101,14 +101,14 @@ public final class RaftLogTail {
         appliedIndex.ensureLogged(logged, directory);
         applier.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
         for (Path file : RaftLogSegment.segmentsAfter(directory.resolve(AppliedIndex.RAFT_DIRECTORY), index)) {
-            RaftLogSegment.read(file, entry -> applyEntry(file, entry));
+            RaftLogSegment.forEachEntry(file, entry -> applyEntry(file, entry));
         }
     }
 
     private void ensureComplete(FileStore files, Path directory) throws IOException {
         RaftGroupId id = RaftNode.clusterIdOf(files, directory);
         if (id != null) {
-            Path folder = RaftNode.folder(directory, id);
+            Path folder = RaftNode.raftStorageDirectory(directory, id);
             RaftStorageCheck.ensureReachesWatermark(folder, term, index, RaftWatermark.read(folder));
         }
     }

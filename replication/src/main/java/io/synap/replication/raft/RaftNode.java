@@ -119,14 +119,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      *
      * @param name the name of this member
      * @param host the address to listen on
-     * @param keepsData whether the cluster can be bootstrapped with the data of this server
+     * @param mayBootstrapWithData whether the cluster can be bootstrapped with the data of this server
      * @param memberStatus builds this member's status from its applied index
      */
     public static RaftNode start(
             RaftGroupClient group,
             String name,
             String host,
-            boolean keepsData,
+            boolean mayBootstrapWithData,
             VoterPromotion promotion,
             ReplicationStorage storage,
             ReplicatedLog log,
@@ -139,7 +139,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         // unfinished.
         FormerMemberFence.ensureStartable(storage.files(), directory);
         RaftGroupId storedClusterId = clusterIdOf(storage.files(), directory);
-        AppliedIndex appliedIndex = loadOrBootstrapAppliedIndex(storage, storedClusterId, keepsData, group, name);
+        AppliedIndex appliedIndex =
+                loadOrBootstrapAppliedIndex(storage, storedClusterId, mayBootstrapWithData, group, name);
         // A server that bootstraps with existing data is the only initial voter. The other members get that data by a
         // full sync, and then join.
         boolean isSoleInitialVoter = AppliedIndex.BOOTSTRAP.equals(appliedIndex);
@@ -160,13 +161,13 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         long lastIndex = -1;
         if (storedClusterId != null) {
             group.setClusterId(storedClusterId);
-            lastIndex =
-                    RaftStorageCheck.verifyAndRepair(storage.files(), folder(directory, storedClusterId), appliedIndex);
+            lastIndex = RaftStorageCheck.verifyAndRepair(
+                    storage.files(), raftStorageDirectory(directory, storedClusterId), appliedIndex);
         }
         if (storedClusterId != null || isSoleInitialVoter) {
             // A server that is catching up starts without peers, because the configured list would let it vote before
             // it was added.
-            builder.setGroup(group.withMembers(
+            builder.setGroup(group.raftGroupOf(
                     initialState == State.CATCHING_UP
                             ? List.of()
                             : isSoleInitialVoter ? List.of(self) : group.initialVoters()));
@@ -207,14 +208,15 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 server.start();
             } else {
                 // This guard restricts the member's vote if an incomplete last entry was removed from its log.
-                TornTailGuard tornTail = new TornTailGuard(folder(directory, storedClusterId), server, storedClusterId);
+                TornTailGuard tornTail =
+                        new TornTailGuard(raftStorageDirectory(directory, storedClusterId), server, storedClusterId);
                 termGuard.setListeners(tornTail, earlyElection, monitor);
-                monitor.ensureNotRolledBack(lastIndex);
+                monitor.runStartupSafetyChecks(lastIndex);
                 server.start();
                 tornTail.onStarted();
             }
             if (storedClusterId != null && initialState == State.RECOVERING) {
-                loadConfiguration(storedClusterId, self, roleListener);
+                adoptAndVerifyStoredConfiguration(storedClusterId, self, roleListener);
             }
         } catch (IOException | RuntimeException e) {
             server.close();
@@ -283,7 +285,11 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * is to start with, this stores and returns {@link AppliedIndex#BOOTSTRAP}.
      */
     private static @Nullable AppliedIndex loadOrBootstrapAppliedIndex(
-            ReplicationStorage storage, @Nullable RaftGroupId id, boolean keepsData, RaftGroupClient group, String name)
+            ReplicationStorage storage,
+            @Nullable RaftGroupId id,
+            boolean mayBootstrapWithData,
+            RaftGroupClient group,
+            String name)
             throws IOException {
         AppliedIndex appliedIndex = AppliedIndex.read(storage.files(), storage.directory());
         if (appliedIndex != null) {
@@ -295,7 +301,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         if (id != null || !predatesCluster || storage.sequences().total() == 0) {
             return appliedIndex;
         }
-        if (!keepsData) {
+        if (!mayBootstrapWithData) {
             throw new IOException(
                     storage.directory() + " has data from before the cluster; start with an empty folder (--data),"
                             + " or let the cluster begin with this data (cluster.keep_data)");
@@ -310,7 +316,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * Adopts the stored Raft configuration, which overrides a possibly outdated cluster.nodes, and checks that it lists
      * this server.
      */
-    private void loadConfiguration(RaftGroupId id, ClusterMember self, RoleListener roleListener) throws IOException {
+    private void adoptAndVerifyStoredConfiguration(RaftGroupId id, ClusterMember self, RoleListener roleListener)
+            throws IOException {
         Collection<RaftPeer> members = server.getDivision(id).getRaftConf().getCurrentPeers();
         for (RaftPeer peer : members) {
             if (ClusterMember.name(peer.getId()).equals(self.name())
@@ -386,17 +393,18 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 .setTerm(appliedIndex.term())
                 .setIndex(appliedIndex.index())
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder()
-                        .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftGroupClient.peers(status.voters()))))
+                        .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftGroupClient.toRaftPeers(status.voters()))))
                 .build();
-        Path file = folder(directory, id).resolve(CONFIGURATION_FILE);
+        Path file = raftStorageDirectory(directory, id).resolve(CONFIGURATION_FILE);
         // Clear the recorded checksum of the configuration file before replacing the file. The next start records the
         // checksum of the replacement.
         RaftWatermark.store(
-                folder(directory, id), RaftWatermark.read(folder(directory, id)).withConfiguration(new byte[0]));
+                raftStorageDirectory(directory, id),
+                RaftWatermark.read(raftStorageDirectory(directory, id)).withConfiguration(new byte[0]));
         try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
             entry.writeTo(out);
         }
-        storage.files().syncDirectory(folder(directory, id).resolve(CURRENT_DIRECTORY));
+        storage.files().syncDirectory(raftStorageDirectory(directory, id).resolve(CURRENT_DIRECTORY));
     }
 
     /** Whether a directory has a Raft log of this cluster. */
@@ -433,18 +441,18 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /** The voters that a directory has last applied. */
-    static List<ClusterMember> storedMembers(Path directory, RaftGroupId id) throws IOException {
-        Path file = folder(directory, id).resolve(CONFIGURATION_FILE);
+    static List<ClusterMember> readStoredVoters(Path directory, RaftGroupId id) throws IOException {
+        Path file = raftStorageDirectory(directory, id).resolve(CONFIGURATION_FILE);
         if (!Files.exists(file)) {
             return List.of();
         }
         RaftConfigurationProto stored =
                 LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
-        return RaftGroupClient.members(ProtoUtils.toRaftPeers(stored.getPeersList()));
+        return RaftGroupClient.toClusterMembers(ProtoUtils.toRaftPeers(stored.getPeersList()));
     }
 
     /** The Raft storage directory, with the log and the vote. */
-    static Path folder(Path directory, RaftGroupId id) {
+    static Path raftStorageDirectory(Path directory, RaftGroupId id) {
         return directory
                 .resolve(AppliedIndex.RAFT_DIRECTORY)
                 .resolve(id.getUuid().toString());
@@ -467,14 +475,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     /**
      * Allows an election to start before the election timeout, as long as the condition holds. The condition must
      * ensure that every member, if elected, waits for the former leader's read lease to expire; see
-     * {@link #formerLeaseNanos}.
+     * {@link #formerLeaseRemainingNanos}.
      */
     public void enableEarlyElections(BooleanSupplier condition) {
         earlyElection.enableWhen(condition);
     }
 
     /** The number of elections that this member has started because a majority suspected the leader. */
-    public long earlyElections() {
+    public long earlyElectionCount() {
         return earlyElection.electionsStarted();
     }
 
@@ -482,8 +490,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * Returns how much longer a former leader may hold a read lease. The leader of this term must wait that long before
      * it serves.
      */
-    public long formerLeaseNanos(long term) {
-        return earlyElection.lease().remainingNanos(term);
+    public long formerLeaseRemainingNanos(long term) {
+        return earlyElection.formerLeaderLease().remainingNanos(term);
     }
 
     /** How long entries take to reach the disks of this member and its followers. */
@@ -492,7 +500,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /** This member's local view of the cluster. It does not block. */
-    public ClusterStatus status() throws IOException {
+    public ClusterStatus localClusterStatus() throws IOException {
         return ClusterStatus.of(List.of(server.getGroupInfo(new GroupInfoRequest(
                 clientId, server.getId(), group.raftGroup().getGroupId(), lastCallId.incrementAndGet()))));
     }

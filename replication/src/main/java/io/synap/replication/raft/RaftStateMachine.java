@@ -135,7 +135,7 @@ final class RaftStateMachine extends BaseStateMachine {
     private volatile @Nullable RaftWatermark watermark;
 
     /** The last index of the newest segment that could not be read; -1 for none. */
-    private final AtomicLong unreadableIndex = new AtomicLong(-1);
+    private final AtomicLong unreadableSegmentLastIndex = new AtomicLong(-1);
 
     /** Confined to the apply thread. */
     private long bytesSinceCheckpoint;
@@ -162,9 +162,9 @@ final class RaftStateMachine extends BaseStateMachine {
         this.applied = checkpointed;
         AppliedIndex appliedIndex = checkpointed;
         if (appliedIndex == null) {
-            log.continueAfter(0, 0, ShardSequenceVector.ZERO);
+            log.restoreLastAppliedEntry(0, 0, ShardSequenceVector.ZERO);
         } else {
-            log.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
+            log.restoreLastAppliedEntry(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
         }
     }
 
@@ -214,7 +214,7 @@ final class RaftStateMachine extends BaseStateMachine {
     }
 
     /** Makes the term and the vote durable, and records them. Must be called before another member relies on them. */
-    void recordVote() {
+    void syncAndRecordVote() {
         updateWatermark(openWatermark -> {
             // Read first, because the sync does not cover a later vote.
             RaftStorageMetadata vote = division().getRaftLog().loadMetadata();
@@ -230,7 +230,7 @@ final class RaftStateMachine extends BaseStateMachine {
     void recordAcknowledged(long term, long index) {
         updateWatermark(openWatermark -> {
             if (term > openWatermark.term()) {
-                recordVote();
+                syncAndRecordVote();
             }
             openWatermark.advance(term, index);
         });
@@ -269,10 +269,10 @@ final class RaftStateMachine extends BaseStateMachine {
      * Purges the log up to the end of a damaged segment, once its entries are applied. A follower that needs them gets
      * a full sync.
      */
-    void purgeUnreadable(long index, IOException cause) {
-        long end = RaftLogSegment.endOfSegment(
-                RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CURRENT_DIRECTORY), index);
-        if (unreadableIndex.getAndAccumulate(end, Math::max) < end) {
+    void schedulePurgeOfUnreadableSegment(long index, IOException cause) {
+        long end = RaftLogSegment.lastIndexOfSegmentContaining(
+                RaftNode.raftStorageDirectory(directory, getGroupId()).resolve(RaftNode.CURRENT_DIRECTORY), index);
+        if (unreadableSegmentLastIndex.getAndAccumulate(end, Math::max) < end) {
             LOG.error(
                     "entry {} of the Raft log cannot be read, so the log is purged up to entry {}", index, end, cause);
         }
@@ -303,8 +303,8 @@ final class RaftStateMachine extends BaseStateMachine {
                     directory.resolve(AppliedIndex.RAFT_DIRECTORY),
                     member.getRaftConf().getAllPeers(),
                     member.getCommitInfos(),
-                    log.localLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
-            long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, unreadableIndex.get()));
+                    log.localLog().retentionHolds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
+            long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, unreadableSegmentLastIndex.get()));
             if (purgeIndex >= 0) {
                 // Fsync the watermark first. Once the configuration entry is purged, only the watermark's checksum can
                 // verify the stored configuration.
@@ -326,7 +326,7 @@ final class RaftStateMachine extends BaseStateMachine {
                 return -1;
             }
             if (!appliedIndex.equals(checkpointed)) {
-                log.awaitStored();
+                log.awaitLocalLogSynced();
                 appliedIndex.write(files, directory);
                 checkpointed = appliedIndex;
             }
@@ -373,9 +373,13 @@ final class RaftStateMachine extends BaseStateMachine {
             recordAcknowledged(entry.getTerm(), entry.getIndex());
         }
         try {
-            if (log.applyCommitted(entry.getTerm(), content, replayer) && log.isBetweenRecords()) {
+            if (log.applyCommitted(entry.getTerm(), content, replayer) && log.isAtRecordBoundary()) {
                 applied = new AppliedIndex(
-                        entry.getTerm(), entry.getIndex(), log.term(), log.lastEntryNumber(), log.lastEntrySequences());
+                        entry.getTerm(),
+                        entry.getIndex(),
+                        log.lastExecutionTerm(),
+                        log.lastEntryNumber(),
+                        log.lastEntrySequences());
             }
             bytesSinceCheckpoint += Math.max(content.length, ENTRY_BYTES_MIN);
             if (bytesSinceCheckpoint >= CHECKPOINT_BYTES) {
@@ -401,11 +405,11 @@ final class RaftStateMachine extends BaseStateMachine {
         return rpcHandler.handle(request.getContent(), appliedIndex).thenApply(Message::valueOf);
     }
 
-    private static RuntimeException asUnchecked(Throwable failed) {
-        if (failed instanceof Error error) {
+    private static RuntimeException asUnchecked(Throwable failure) {
+        if (failure instanceof Error error) {
             throw error;
         }
-        return (RuntimeException) failed;
+        return (RuntimeException) failure;
     }
 
     /** Sets whether this member is the leader, in which case it must reload its state when it steps down. */
@@ -444,7 +448,7 @@ final class RaftStateMachine extends BaseStateMachine {
             // Read the file back before recording its checksum, because Ratis only logs a failed write and keeps the
             // former file.
             byte[] stored = RaftStorageCheck.readOrEmpty(
-                    RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CONFIGURATION_FILE));
+                    RaftNode.raftStorageDirectory(directory, getGroupId()).resolve(RaftNode.CONFIGURATION_FILE));
             if (Arrays.equals(stored, entry.toByteArray())) {
                 openWatermark.recordConfiguration(stored);
             }
@@ -485,7 +489,7 @@ final class RaftStateMachine extends BaseStateMachine {
         boolean isSelf = leader != null && leader.equals(getId());
         if (isSelf) {
             // The new leader has voted for itself. Record that vote before it sends any entry.
-            recordVote();
+            syncAndRecordVote();
             LeaderStallWatchdog.watch(division());
         } else if (isLeader) {
             roleListener.onStepDown();

@@ -45,7 +45,7 @@ final class RaftStorageCheck {
         }
         RaftStorageMetadata vote = verifyVote(folder.resolve(VOTE_FILE), watermark);
         byte[] configuration = verifyConfiguration(folder, watermark, vote.getTerm());
-        if (applied != null && RaftLogSegment.conflicts(folder, applied)) {
+        if (applied != null && RaftLogSegment.hasTermConflict(folder, applied)) {
             // The log conflicts with the data of a full sync, so its entries were never committed and the repair
             // deletes them. Skip the verification, because an interrupted deletion may have left gaps.
             watermark = watermark.withIndex(applied.index());

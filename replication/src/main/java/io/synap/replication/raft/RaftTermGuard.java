@@ -77,11 +77,11 @@ final class RaftTermGuard {
     /** Ratis' request timeout, after which the sender has given up. It is above the election timeout. */
     private static final long WAIT_SECONDS_MAX = 3;
 
-    /** Greater than every term, so that {@link #ensureElected} does not wait while no RPC is running. */
-    private static final long NO_TERM = Long.MAX_VALUE;
+    /** Greater than every term, so that {@link #awaitRpcAndVerifyElected} does not wait while no RPC is running. */
+    private static final long NO_RPC_RUNNING = Long.MAX_VALUE;
 
     private final ReentrantLock lock = new ReentrantLock(true);
-    private final Consumer<Throwable> restart;
+    private final Consumer<Throwable> restartAction;
     private volatile List<Listener> listeners = List.of();
 
     /** Completes when all appends so far are on disk or have failed. Guarded by the lock. */
@@ -90,8 +90,8 @@ final class RaftTermGuard {
     /** Fails when the server has closed, and never completes otherwise. */
     private final CompletableFuture<AppendEntriesReplyProto> serverClosed = new CompletableFuture<>();
 
-    /** This member's term when the running {@link #callEndingCandidacy} began; {@link #NO_TERM} if none is running. */
-    private volatile long termAtRpcStart = NO_TERM;
+    /** This member's term when the running {@link #callAndVerifyStoredTerm} began; {@link #NO_RPC_RUNNING} if none is running. */
+    private volatile long termAtRpcStart = NO_RPC_RUNNING;
 
     /** The reason why this member must restart before it takes part in Raft again; normally null. */
     private volatile @Nullable RuntimeException restartReason;
@@ -99,10 +99,10 @@ final class RaftTermGuard {
     /**
      * Creates the guard.
      *
-     * @param restart restarts this member; must not block
+     * @param restartAction restarts this member; must not block
      */
-    RaftTermGuard(Consumer<Throwable> restart) {
-        this.restart = restart;
+    RaftTermGuard(Consumer<Throwable> restartAction) {
+        this.restartAction = restartAction;
     }
 
     /** Called before the Raft server starts. */
@@ -194,7 +194,7 @@ final class RaftTermGuard {
             }
             // This append changes the role or the term. Wait for its reply under the lock, or until the server closes,
             // so that the stored term can be verified.
-            return CompletableFuture.completedFuture(callEndingCandidacy(
+            return CompletableFuture.completedFuture(callAndVerifyStoredTerm(
                     member,
                     term,
                     () -> IOUtils.getFromFuture(
@@ -243,7 +243,7 @@ final class RaftTermGuard {
         if (request.getPreVote()) {
             return withLock(vote);
         }
-        return withLock(() -> callEndingCandidacy(
+        return withLock(() -> callAndVerifyStoredTerm(
                 member,
                 request.getCandidateTerm(),
                 vote,
@@ -264,7 +264,7 @@ final class RaftTermGuard {
     private InstallSnapshotReplyProto installSnapshot(RaftServer server, InstallSnapshotRequestProto request)
             throws IOException {
         RaftServer.Division member = division(server, request.getServerRequest());
-        return withLock(() -> callEndingCandidacy(
+        return withLock(() -> callAndVerifyStoredTerm(
                 member,
                 request.getLeaderTerm(),
                 () -> server.installSnapshot(request),
@@ -278,18 +278,18 @@ final class RaftTermGuard {
      *
      * @param isFollowerAfter tests whether this member is a follower after a reply
      */
-    private <T> T callEndingCandidacy(
+    private <T> T callAndVerifyStoredTerm(
             RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> isFollowerAfter) throws IOException {
         termAtRpcStart = member.getInfo().getCurrentTerm();
         try {
             T reply = rpc.call();
             long term = Math.min(senderTerm, member.getInfo().getCurrentTerm());
             if (isFollowerAfter.test(reply) && isStoredTermBelow(member, term)) {
-                throw requireRestart("an earlier election has overwritten term " + term + " on disk");
+                throw markRestartRequired("an earlier election has overwritten term " + term + " on disk");
             }
             return reply;
         } finally {
-            endRpc();
+            endRpcAndRestartIfRequired();
         }
     }
 
@@ -304,15 +304,15 @@ final class RaftTermGuard {
     }
 
     /**
-     * Ends a {@link #callEndingCandidacy}: wakes {@link #ensureElected}, and triggers the restart if one was required
+     * Ends a {@link #callAndVerifyStoredTerm}: wakes {@link #awaitRpcAndVerifyElected}, and triggers the restart if one was required
      * meanwhile.
      */
-    private synchronized void endRpc() {
-        termAtRpcStart = NO_TERM;
+    private synchronized void endRpcAndRestartIfRequired() {
+        termAtRpcStart = NO_RPC_RUNNING;
         notifyAll();
         RuntimeException reason = restartReason;
         if (reason != null) {
-            restart.accept(reason);
+            restartAction.accept(reason);
         }
     }
 
@@ -327,7 +327,7 @@ final class RaftTermGuard {
      *
      * @throws IllegalStateException if the member must not lead; it restarts when that thread has ended
      */
-    synchronized void ensureElected(DivisionInfo member) {
+    synchronized void awaitRpcAndVerifyElected(DivisionInfo member) {
         long term = member.getCurrentTerm();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS_MAX);
         try {
@@ -338,10 +338,10 @@ final class RaftTermGuard {
             Thread.currentThread().interrupt();
         }
         if (term > termAtRpcStart || term != member.getCurrentTerm() || restartReason != null) {
-            RuntimeException reason = requireRestart("an earlier election was still running in term " + term);
-            // If an RPC is still running, endRpc triggers the restart instead.
-            if (termAtRpcStart == NO_TERM) {
-                restart.accept(reason);
+            RuntimeException reason = markRestartRequired("an earlier election was still running in term " + term);
+            // If an RPC is still running, its end triggers the restart instead.
+            if (termAtRpcStart == NO_RPC_RUNNING) {
+                restartAction.accept(reason);
             }
             throw reason;
         }
@@ -350,7 +350,7 @@ final class RaftTermGuard {
     /**
      * Records that this member must restart, which makes all later locked RPCs fail. Returns the exception to throw.
      */
-    private RuntimeException requireRestart(String reason) {
+    private RuntimeException markRestartRequired(String reason) {
         RuntimeException refused = new IllegalStateException(reason);
         restartReason = refused;
         return refused;

@@ -40,7 +40,7 @@ final class RaftTransport implements RpcType {
 
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo member) {
-                guard.ensureElected(server.getInfo());
+                guard.awaitRpcAndVerifyElected(server.getInfo());
                 return new RaftLogAppender(
                         server,
                         leader,

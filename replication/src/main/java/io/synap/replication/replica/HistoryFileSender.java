@@ -38,8 +38,8 @@ final class HistoryFileSender implements Closeable {
 
     /** Fixes the file list to the history files of the newest snapshot, and pins them until this sender is closed. */
     void pinSnapshotFiles() {
-        List<HistoryFileId> fileIds = store.sinceNewestSnapshot();
-        pin = store.hold(fileIds);
+        List<HistoryFileId> fileIds = store.filesNeededSinceNewestSnapshot();
+        pin = store.preventDeletion(fileIds);
         snapshotFiles = fileIds;
     }
 
@@ -66,7 +66,8 @@ final class HistoryFileSender implements Closeable {
         if (remainingToList.isEmpty()) {
             // Skip files that are not written yet. The replica gets their events with the snapshot or the log, and
             // writes the files itself.
-            List<HistoryFileId> fileIds = snapshotFiles == null ? store.sinceNewestSnapshot() : snapshotFiles;
+            List<HistoryFileId> fileIds =
+                    snapshotFiles == null ? store.filesNeededSinceNewestSnapshot() : snapshotFiles;
             fileIds.stream().filter(store::isStored).forEach(remainingToList::add);
         }
         List<HistoryFileId> chunk =

@@ -152,8 +152,8 @@ final class ReplicaAdmission {
      * the divergence.
      */
     private boolean hasDiverged(ReplicationMessage.Hello hello) throws IOException {
-        try (WalTailer tailer = storage.log().follow(hello.sequences())) {
-            return tailer.skipsLaterThan(hello.times(), storage.log().readableEnd());
+        try (WalTailer tailer = storage.log().openTailer(hello.sequences())) {
+            return tailer.scanSkippedForLaterTime(hello.times(), storage.log().pollReadableEnd());
         } catch (WalTrimmedException | CorruptDataException e) {
             // Streaming the log will fail in the same way, and the replica then receives a full sync.
             return false;

@@ -183,7 +183,7 @@ public final class ReplicaRegistry {
     /** Forgets a disconnected replica, and stops retaining log segments for it. */
     private void evict(ReplicaProgress replica) {
         replicasByName.remove(replica.name, replica);
-        storage.log().holds().release(replica.name);
+        storage.log().retentionHolds().release(replica.name);
     }
 
     void notifyAckListeners() {

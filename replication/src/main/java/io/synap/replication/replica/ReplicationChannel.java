@@ -37,7 +37,7 @@ final class ReplicationChannel implements Closeable {
     private static final int WELCOME_TYPE = 3;
     private static final int REFUSAL_TYPE = 4;
     private static final int SNAPSHOT_BYTES_TYPE = 5;
-    private static final int SENT_TYPE = 7;
+    private static final int SENT_POSITION_TYPE = 7;
     private static final int ACKNOWLEDGED_TYPE = 8;
     private static final int SYNC_REQUEST_TYPE = 9;
     private static final int FILE_HELLO_TYPE = 10;
@@ -135,9 +135,9 @@ final class ReplicationChannel implements Closeable {
                                 + 2 * VECTOR_BYTES);
                 putBytes(putBytes(putBytes(putBytes(frame, hello.nonce()), hello.proof()), name), manifest);
                 putShardValues(putSequences(frame, hello.sequences()), hello.times())
-                        .put(flag(hello.replaces()));
+                        .put(booleanToByte(hello.replaces()));
                 yield putPorts(frame, hello.clientPorts())
-                        .put(flag(hello.isProbe()))
+                        .put(booleanToByte(hello.isProbe()))
                         .putInt(hello.levelMax());
             }
             case ReplicationMessage.Welcome welcome -> {
@@ -153,14 +153,16 @@ final class ReplicationChannel implements Closeable {
             }
             case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> {
                 byte[] text = utf8(reason);
-                yield putBytes(newFrame(REFUSAL_TYPE, 5 + text.length).put(flag(isPermanent)), text);
+                yield putBytes(newFrame(REFUSAL_TYPE, 5 + text.length).put(booleanToByte(isPermanent)), text);
             }
             case ReplicationMessage.SnapshotBytes(byte[] bytes) ->
                 newFrame(SNAPSHOT_BYTES_TYPE, bytes.length).put(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes) ->
                 newFrame(LOG_BYTES_TYPE, bytes.length).put(bytes);
             case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) ->
-                putPosition(newFrame(SENT_TYPE, 25), end).put(flag(isCaughtUp)).putLong(offsetMillis.orElseThrow());
+                putPosition(newFrame(SENT_POSITION_TYPE, 25), end)
+                        .put(booleanToByte(isCaughtUp))
+                        .putLong(offsetMillis.orElseThrow());
             case ReplicationMessage.SyncRequest() -> newFrame(SYNC_REQUEST_TYPE, 0);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
                 putPosition(putPosition(newFrame(ACKNOWLEDGED_TYPE, 32), applied), synced);
@@ -181,7 +183,7 @@ final class ReplicationChannel implements Closeable {
             case ReplicationMessage.HistoryFileList(List<HistoryFileId> fileIds, boolean last) -> {
                 ByteBuffer frame = newFrame(FILE_LIST_TYPE, fileIds.size() * FILE_ID_BYTES + 1);
                 fileIds.forEach(fileId -> putFileId(frame, fileId));
-                yield frame.put(flag(last));
+                yield frame.put(booleanToByte(last));
             }
             case ReplicationMessage.HistoryFileBytes(HistoryFileId fileId, long fileBytes, byte[] bytes) ->
                 putFileId(newFrame(FILE_BYTES_TYPE, FILE_ID_BYTES + 8 + bytes.length), fileId)
@@ -196,8 +198,9 @@ final class ReplicationChannel implements Closeable {
         byte type = frame.get(TYPE_OFFSET);
         return switch (type) {
             case CHALLENGE_TYPE -> new ReplicationMessage.Challenge(frame.getInt(), readBytes(frame));
-            // Older replicas omit the last field, their highest feature level. They count as one level below the
-            // support for history files.
+            // Fields: nonce, authentication proof, replica name, manifest, shard sequences, shard times, whether
+            // unrelated data may be replaced, client ports, whether this is only a trial handshake, highest feature
+            // level. Older replicas omit the last field, and count as one level below the support for history files.
             case HELLO_TYPE ->
                 new ReplicationMessage.Hello(
                         readBytes(frame),
@@ -210,6 +213,9 @@ final class ReplicationChannel implements Closeable {
                         readPorts(frame),
                         frame.get() != 0,
                         frame.hasRemaining() ? frame.getInt() : ReplicationMessage.Hello.HISTORY_FILES_LEVEL - 1);
+            // Fields: authentication proof, manifest, hash seed, the sequences at which a full sync is consistent, the
+            // sequences that both servers share, the primary's state time, the server ids of the replication chain,
+            // client ports, clock offset.
             case WELCOME_TYPE ->
                 new ReplicationMessage.Welcome(
                         readBytes(frame),
@@ -224,8 +230,10 @@ final class ReplicationChannel implements Closeable {
             case REFUSAL_TYPE -> new ReplicationMessage.Refusal(frame.get() != 0, readText(frame));
             case SNAPSHOT_BYTES_TYPE -> new ReplicationMessage.SnapshotBytes(readRemaining(frame));
             case LOG_BYTES_TYPE -> new ReplicationMessage.LogBytes(readRemaining(frame));
-            case SENT_TYPE ->
+            // Fields: the log position up to which everything was sent, whether the replica is caught up, clock offset.
+            case SENT_POSITION_TYPE ->
                 new ReplicationMessage.Sent(readPosition(frame), frame.get() != 0, readOptionalLong(frame));
+            // Fields: the applied position, then the fsynced position.
             case ACKNOWLEDGED_TYPE -> new ReplicationMessage.Acknowledged(readPosition(frame), readPosition(frame));
             case SYNC_REQUEST_TYPE -> new ReplicationMessage.SyncRequest();
             case FILE_HELLO_TYPE -> new ReplicationMessage.HistoryFileHello(readBytes(frame), readBytes(frame));
@@ -246,8 +254,8 @@ final class ReplicationChannel implements Closeable {
 
     private static final int FILE_ID_BYTES = 16;
 
-    private static ByteBuffer newFrame(int type, int bytes) {
-        return ByteBuffer.allocate(HEADER_BYTES + bytes)
+    private static ByteBuffer newFrame(int type, int payloadBytes) {
+        return ByteBuffer.allocate(HEADER_BYTES + payloadBytes)
                 .put(TYPE_OFFSET, (byte) type)
                 .position(HEADER_BYTES);
     }
@@ -279,7 +287,7 @@ final class ReplicationChannel implements Closeable {
         return frame.putLong(fileId.high()).putLong(fileId.low());
     }
 
-    private static byte flag(boolean value) {
+    private static byte booleanToByte(boolean value) {
         return (byte) (value ? 1 : 0);
     }
 

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The replica's side of replication: connects to the primary, and replays its log on this server. Confined to one
- * thread, which calls {@link #step} repeatedly; only {@link #status} and {@link #path} are thread-safe.
+ * thread, which calls {@link #step} repeatedly; only {@link #status} and {@link #replicationChain} are thread-safe.
  *
  * <p>After the handshake, the primary chooses one of two modes:
  *
@@ -89,10 +89,10 @@ public final class ReplicationReceiver implements Closeable {
      * Whether {@link #record} was read but not applied, because the local log or the buffer of unwritten history files
      * is full.
      */
-    private boolean blocked;
+    private boolean isWaitingForCapacity;
 
     /** Whether this server has sent its handshake, so that the primary expects heartbeats. */
-    private boolean handshakeDone;
+    private boolean handshakeSent;
 
     /** Whether the local data is a point-in-time state of the primary, and may be served. */
     private boolean isConsistent;
@@ -114,7 +114,7 @@ public final class ReplicationReceiver implements Closeable {
 
     private volatile PrimaryStatus status;
     private volatile long lastReceivedMillis = -1;
-    private volatile String path;
+    private volatile String replicationChain;
 
     /**
      * Creates a receiver, which connects in its first step.
@@ -138,13 +138,13 @@ public final class ReplicationReceiver implements Closeable {
         this.connector = connector;
         this.isConsistent = isConsistent;
         this.nextConnectNanos = clocks.nanos().getAsLong();
-        this.path = options.self();
+        this.replicationChain = options.self();
         this.status = new PrimaryStatus(primary, PrimaryStatus.Stage.CONNECTING, "", 0, 0, lastReceivedMillis);
     }
 
     /** The ids of the servers in the replication chain, from the first primary to this server. */
-    public String path() {
-        return path;
+    public String replicationChain() {
+        return replicationChain;
     }
 
     public PrimaryStatus status() {
@@ -191,12 +191,12 @@ public final class ReplicationReceiver implements Closeable {
                 channel = openChannel;
                 lastReceivedNanos = clocks.nanos().getAsLong();
             }
-            return receive(openChannel);
+            return receiveAndAcknowledge(openChannel);
         } catch (HistoryFileReceiver.NoSpaceException e) {
-            disconnect(String.valueOf(e.getMessage()), REFUSAL_BACKOFF_NANOS);
+            disconnectAndScheduleRetry(String.valueOf(e.getMessage()), REFUSAL_BACKOFF_NANOS);
             return 0;
         } catch (IOException e) {
-            disconnect(String.valueOf(e.getMessage()), RETRY_NANOS);
+            disconnectAndScheduleRetry(String.valueOf(e.getMessage()), RETRY_NANOS);
             return 0;
         } catch (RuntimeException e) {
             isFinished = true;
@@ -205,7 +205,7 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
-    private void disconnect(String problem, long pauseNanos) {
+    private void disconnectAndScheduleRetry(String problem, long pauseNanos) {
         if (!problem.equals(status.problem())) {
             LOG.warn("the primary {} cannot be followed: {}", primary, problem);
         }
@@ -229,9 +229,9 @@ public final class ReplicationReceiver implements Closeable {
         closeFullSync();
         reassembler.clear();
         unsyncedBatches.clear();
-        blocked = false;
+        isWaitingForCapacity = false;
         welcome = null;
-        handshakeDone = false;
+        handshakeSent = false;
         handshake.reset();
         applied = WalPosition.START;
         synced = WalPosition.START;
@@ -249,7 +249,7 @@ public final class ReplicationReceiver implements Closeable {
     }
 
     /** Handles a bounded number of messages, and acknowledges them. Returns the delay for {@link #step}. */
-    private long receive(ReplicationChannel primaryChannel) throws IOException {
+    private long receiveAndAcknowledge(ReplicationChannel primaryChannel) throws IOException {
         int messagesLeft = MESSAGES_PER_STEP;
         while (messagesLeft > 0 && applyRecords()) {
             ReplicationMessage next = primaryChannel.receive();
@@ -265,7 +265,7 @@ public final class ReplicationReceiver implements Closeable {
             }
         }
         storage.log().endBatch();
-        acknowledge(primaryChannel);
+        sendAckIfDue(primaryChannel);
         if (clocks.nanos().getAsLong() - lastReceivedNanos > ReplicationSender.SILENCE_NANOS_MAX) {
             throw new IOException("it does not answer");
         }
@@ -275,10 +275,10 @@ public final class ReplicationReceiver implements Closeable {
     private void handleMessage(ReplicationChannel primaryChannel, ReplicationMessage message) throws IOException {
         switch (message) {
             case ReplicationMessage.Challenge challenge
-            when !handshakeDone -> {
+            when !handshakeSent -> {
                 primaryChannel.send(
                         handshake.respond(challenge, replicaOfState.replacesUnrelatedData(), /* isProbe= */ false));
-                handshakeDone = true;
+                handshakeSent = true;
             }
             case ReplicationMessage.HistoryFilesOffered(byte[] proof)
             when historyFileReceiver == null && welcome == null -> {
@@ -292,7 +292,7 @@ public final class ReplicationReceiver implements Closeable {
                 handleHistoryFileResponse(primaryChannel, historyFileReceiver, response);
             case ReplicationMessage.Welcome accepted when welcome == null -> handleWelcome(accepted);
             case ReplicationMessage.Refusal(boolean isPermanent, String reason) ->
-                disconnect(reason, isPermanent ? REFUSAL_BACKOFF_NANOS : RETRY_NANOS);
+                disconnectAndScheduleRetry(reason, isPermanent ? REFUSAL_BACKOFF_NANOS : RETRY_NANOS);
             case ReplicationMessage.SnapshotBytes(byte[] bytes) -> handleSnapshotBytes(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes)
             when welcome != null && fullSync == null -> reassembler.add(bytes);
@@ -329,7 +329,7 @@ public final class ReplicationReceiver implements Closeable {
         welcome = accepted;
         primaryClock = callbacks.timeOf(accepted.stateMillis(), accepted.offsetMillis());
         accepted.offsetMillis().ifPresent(callbacks::onClockOffset);
-        path = accepted.path() + " " + options.self();
+        replicationChain = accepted.path() + " " + options.self();
         callbacks.onAccepted(accepted.clientPorts());
         // A snapshot in the manifest announces a full sync.
         if (!accepted.manifest().snapshots().isEmpty()) {
@@ -371,10 +371,10 @@ public final class ReplicationReceiver implements Closeable {
     }
 
     /** Stores the sequences from which the data is consistent, and clears the permission to replace unrelated data. */
-    private void persistConsistencyPoint(ShardSequenceVector completeAt) throws IOException {
-        ReplicaOfState copied = replicaOfState.afterFullSync(completeAt);
-        copied.write(storage.files(), storage.directory());
-        replicaOfState = copied;
+    private void persistConsistencyPoint(ShardSequenceVector consistentAtSequences) throws IOException {
+        ReplicaOfState updatedState = replicaOfState.afterFullSync(consistentAtSequences);
+        updatedState.write(storage.files(), storage.directory());
+        replicaOfState = updatedState;
     }
 
     private void finishAndReopenData() {
@@ -425,11 +425,11 @@ public final class ReplicationReceiver implements Closeable {
 
     /** Applies the records that have arrived; false if there is no capacity for the next one. */
     private boolean applyRecords() throws IOException {
-        while (blocked || reassembler.next(record, storage.machine()::sequence)) {
-            boolean wasBlocked = blocked;
-            blocked = !storage.log().hasCapacity(record.bytes())
+        while (isWaitingForCapacity || reassembler.next(record, storage.machine()::sequence)) {
+            boolean wasBlocked = isWaitingForCapacity;
+            isWaitingForCapacity = !storage.log().hasCapacity(record.bytes())
                     || !storage.historyFiles().hasReplayCapacity();
-            if (blocked) {
+            if (isWaitingForCapacity) {
                 requestWakeupOnCapacity(wasBlocked);
                 return false;
             }
@@ -482,7 +482,7 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
-    private void acknowledge(ReplicationChannel primaryChannel) {
+    private void sendAckIfDue(ReplicationChannel primaryChannel) {
         long durable = storage.log().synced();
         for (PositionMapping next = unsyncedBatches.peek();
                 next != null && next.local() <= durable;
@@ -491,7 +491,7 @@ public final class ReplicationReceiver implements Closeable {
         }
         long now = clocks.nanos().getAsLong();
         ReplicationMessage.Acknowledged ack = new ReplicationMessage.Acknowledged(applied, synced);
-        if (handshakeDone && (!ack.equals(lastAck) || now - lastAckNanos >= HEARTBEAT_NANOS)) {
+        if (handshakeSent && (!ack.equals(lastAck) || now - lastAckNanos >= HEARTBEAT_NANOS)) {
             primaryChannel.send(ack);
             lastAck = ack;
             lastAckNanos = now;

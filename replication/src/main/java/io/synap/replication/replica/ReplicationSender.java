@@ -76,7 +76,7 @@ public final class ReplicationSender implements Closeable {
     private final byte[] nonce;
     private final BandwidthLimiter limiter;
 
-    private @Nullable ReplicaProgress replica;
+    private @Nullable ReplicaProgress replicaProgress;
     private @Nullable PendingFullSync pendingFullSync;
     private @Nullable HistoryFileSender historyFileSender;
     private @Nullable SnapshotSender snapshotSender;
@@ -105,14 +105,14 @@ public final class ReplicationSender implements Closeable {
 
     private long announcedLogPosition = ReplicaProgress.NO_POSITION;
     /** The log position up to which the replica was asked to sync. */
-    private long syncRequestedPosition;
+    private long fsyncRequestedPosition;
 
     private long announcedNanos;
     private long lastReceivedNanos;
     private boolean snapshotSent;
     private boolean isFinished;
     /** The replication history id (like a Redis replication ID) that was sent to the replica. */
-    private @Nullable ReplicationHistoryId history;
+    private @Nullable ReplicationHistoryId announcedHistoryId;
 
     /**
      * Creates a sender, and sends the challenge.
@@ -139,7 +139,7 @@ public final class ReplicationSender implements Closeable {
     }
 
     /** Notifies a replica that this server cannot accept replicas at present, and closes the connection. */
-    public static void refuse(ReplicationLink link, String reason) {
+    public static void refuseTemporarilyAndClose(ReplicationLink link, String reason) {
         new ReplicationChannel(link).send(new ReplicationMessage.Refusal(/* isPermanent= */ false, reason));
         link.close();
     }
@@ -162,14 +162,14 @@ public final class ReplicationSender implements Closeable {
             throw new IOException("the replica does not answer");
         }
         if (historyFileSender != null && !historyFileSender.isIdle()) {
-            heartbeat();
+            sendHeartbeatIfDue();
             return sendHistoryFiles(historyFileSender);
         }
         // Only history file requests can follow the snapshot.
         if (snapshotSent) {
             return HEARTBEAT_NANOS;
         }
-        heartbeat();
+        sendHeartbeatIfDue();
         try {
             if (snapshotSender != null) {
                 return sendSnapshot(snapshotSender);
@@ -179,7 +179,7 @@ public final class ReplicationSender implements Closeable {
             return rejectAsTooSlow();
         } catch (CorruptDataException e) {
             LOG.error("a file cannot be read for a replica, which receives a fresh snapshot instead: {}", e.describe());
-            replicas.requireFullSync(Objects.requireNonNull(replica).name);
+            replicas.requireFullSync(Objects.requireNonNull(replicaProgress).name);
             // Roll the segment, so that the log after that full sync starts after the damage.
             storage.log().requestSegmentRoll();
             throw e;
@@ -187,7 +187,7 @@ public final class ReplicationSender implements Closeable {
     }
 
     private boolean isAccepted() {
-        return replica != null || historyFileSender != null;
+        return replicaProgress != null || historyFileSender != null;
     }
 
     private void handleMessage(ReplicationMessage message) throws IOException {
@@ -197,7 +197,8 @@ public final class ReplicationSender implements Closeable {
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) -> handleAck(applied, synced);
             case ReplicationMessage.HistoryFileRequest request
             when historyFileSender != null -> historyFileSender.add(request);
-            case ReplicationMessage.SnapshotRequest() when pendingFullSync != null -> chooseSnapshot(pendingFullSync);
+            case ReplicationMessage.SnapshotRequest()
+            when pendingFullSync != null -> startSnapshotTransfer(pendingFullSync);
             default -> throw new IOException("the replica has sent an unexpected message");
         }
     }
@@ -211,9 +212,9 @@ public final class ReplicationSender implements Closeable {
     }
 
     /** Sends a heartbeat if one is due, even while there is nothing to send or the rate is limited. */
-    private void heartbeat() {
+    private void sendHeartbeatIfDue() {
         long now = clocks.nanos().getAsLong();
-        if (replica != null && now - announcedNanos >= HEARTBEAT_NANOS) {
+        if (replicaProgress != null && now - announcedNanos >= HEARTBEAT_NANOS) {
             channel.send(new ReplicationMessage.Sent(announcedEnd, /* isCaughtUp= */ false, clockOffset()));
             announcedNanos = now;
         }
@@ -242,7 +243,7 @@ public final class ReplicationSender implements Closeable {
     private void handleHello(ReplicationMessage.Hello hello) throws IOException {
         switch (new ReplicaAdmission(storage, replicas, options).decide(hello, nonce, channel.link())) {
             case ReplicaAdmission.Refused(boolean isPermanent, String reason) -> reject(isPermanent, reason);
-            case ReplicaAdmission.Accepted accepted -> accept(hello, accepted.common());
+            case ReplicaAdmission.Accepted accepted -> startStreamingOrFullSync(hello, accepted.common());
         }
     }
 
@@ -257,7 +258,8 @@ public final class ReplicationSender implements Closeable {
      *
      * @param common the sequences up to which both servers have the same data; null if they have nothing in common
      */
-    private void accept(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) throws IOException {
+    private void startStreamingOrFullSync(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common)
+            throws IOException {
         if (hello.isProbe()) {
             sendWelcome(hello, null, ShardSequenceVector.ZERO);
             isFinished = true;
@@ -270,46 +272,48 @@ public final class ReplicationSender implements Closeable {
             reject(/* isPermanent= */ true, ReplicaAdmission.levelTooHighMessage(options));
             return;
         }
-        ShardSequenceVector shared = common == null ? ShardSequenceVector.ZERO : common;
+        ShardSequenceVector commonOrZero = common == null ? ShardSequenceVector.ZERO : common;
         // A replica that needs two full syncs in a row may have found the snapshot damaged.
         boolean needsFreshSnapshot = !isLogReadable || replicas.wasSnapshotSent(hello.name());
         ReplicaProgress progress = new ReplicaProgress(
                 hello.name(),
                 channel.link().peer(),
                 hello.clientPorts(),
-                logTailer == null ? WalPosition.START : logTailer.start(),
-                shared,
+                logTailer == null ? WalPosition.START : logTailer.startPosition(),
+                commonOrZero,
                 clocks.stateMillis().getAsLong());
-        replica = progress;
+        replicaProgress = progress;
         replicas.register(progress);
         // Without a tailer, the replica needs a full sync. A version without history files gets the snapshot at once.
         if (logTailer == null && hello.levelMax() < ReplicationMessage.Hello.HISTORY_FILES_LEVEL) {
-            chooseSnapshot(new PendingFullSync(hello, shared, needsFreshSnapshot));
+            startSnapshotTransfer(new PendingFullSync(hello, commonOrZero, needsFreshSnapshot));
         } else if (logTailer == null) {
-            pendingFullSync = new PendingFullSync(hello, shared, needsFreshSnapshot);
+            pendingFullSync = new PendingFullSync(hello, commonOrZero, needsFreshSnapshot);
             offerHistoryFiles(hello.nonce());
         } else {
-            storage.log().holds().hold(hello.name(), logTailer.start().segment());
-            sendWelcome(hello, null, shared);
+            storage.log()
+                    .retentionHolds()
+                    .hold(hello.name(), logTailer.startPosition().segment());
+            sendWelcome(hello, null, commonOrZero);
             progress.setStage(ReplicaStatus.Stage.STREAMING);
             tailer = logTailer;
         }
     }
 
-    private void chooseSnapshot(PendingFullSync sync) throws IOException {
+    private void startSnapshotTransfer(PendingFullSync sync) throws IOException {
         pendingFullSync = null;
-        snapshotSender =
-                new SnapshotSender(storage, sync.hello().name(), sync.needsFreshSnapshot(), options.wake(), chosen -> {
+        snapshotSender = new SnapshotSender(
+                storage, sync.hello().name(), sync.needsFreshSnapshot(), options.wake(), snapshot -> {
                     if (historyFileSender != null) {
                         historyFileSender.pinSnapshotFiles();
                     }
-                    sendWelcome(sync.hello(), chosen, sync.common());
+                    sendWelcome(sync.hello(), snapshot, sync.common());
                 });
     }
 
     private @Nullable WalTailer tryOpenTailer(ShardSequenceVector sequences) {
         try {
-            return storage.log().follow(sequences);
+            return storage.log().openTailer(sequences);
         } catch (WalTrimmedException e) {
             return null;
         }
@@ -323,16 +327,16 @@ public final class ReplicationSender implements Closeable {
     /**
      * Confirms the handshake.
      *
-     * @param chosen the snapshot that follows; null if there is no full sync
+     * @param snapshot the snapshot that follows; null if there is no full sync
      */
     private void sendWelcome(
-            ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
-        StorageManifest histories = new StorageManifest(
-                storage.manifest().manifest().histories(), chosen == null ? List.of() : List.of(chosen), 0);
-        history = histories.history().id();
+            ReplicationMessage.Hello hello, @Nullable SnapshotInfo snapshot, ShardSequenceVector common) {
+        StorageManifest announcedManifest = new StorageManifest(
+                storage.manifest().manifest().histories(), snapshot == null ? List.of() : List.of(snapshot), 0);
+        announcedHistoryId = announcedManifest.history().id();
         channel.send(new ReplicationMessage.Welcome(
                 options.secret().proof("primary", hello.nonce(), nonce),
-                histories,
+                announcedManifest,
                 storage.hashSeed(),
                 storage.sequences(),
                 common,
@@ -343,7 +347,7 @@ public final class ReplicationSender implements Closeable {
     }
 
     private void handleAck(WalPosition applied, WalPosition synced) throws IOException {
-        ReplicaProgress progress = replica;
+        ReplicaProgress progress = replicaProgress;
         if (progress == null) {
             throw new IOException("the replica has sent no handshake");
         }
@@ -351,7 +355,7 @@ public final class ReplicationSender implements Closeable {
         progress.recordAcknowledged(applied, synced, clocks.stateMillis().getAsLong());
         long syncedSegment = progress.syncedEnd().segment();
         if (syncedSegment != previousSegment) {
-            storage.log().holds().hold(progress.name, syncedSegment);
+            storage.log().retentionHolds().hold(progress.name, syncedSegment);
         }
         replicas.notifyAckListeners();
     }
@@ -388,7 +392,7 @@ public final class ReplicationSender implements Closeable {
             if (sender.isComplete()) {
                 // The replica closes the connection when it has everything. Closing it here could discard unread data.
                 snapshotSent = true;
-                Objects.requireNonNull(replica).markSnapshotSent();
+                Objects.requireNonNull(replicaProgress).markSnapshotSent();
                 replicas.recordFullSync(true);
                 return HEARTBEAT_NANOS;
             }
@@ -411,12 +415,12 @@ public final class ReplicationSender implements Closeable {
      * {@link #sendHistoryFiles}.
      */
     private long sendLog(WalTailer logTailer) throws IOException {
-        ReplicaProgress progress = Objects.requireNonNull(replica);
+        ReplicaProgress progress = Objects.requireNonNull(replicaProgress);
         boolean refreshedEnd = reachedReadableEnd;
         if (refreshedEnd) {
             refreshEnd();
         }
-        if (!storage.manifest().manifest().history().id().equals(history)) {
+        if (!storage.manifest().manifest().history().id().equals(announcedHistoryId)) {
             throw new IOException("another history has started, which the replica learns when it connects again");
         }
         long sentBefore = operationsSent;
@@ -430,9 +434,12 @@ public final class ReplicationSender implements Closeable {
             byte[] frame = new byte
                     [(int) Math.min(
                             FRAME_BYTES,
-                            ReplicationChannel.HEADER_BYTES + logTailer.bytesLeft(readableEnd) - recordBytesSent)];
+                            ReplicationChannel.HEADER_BYTES
+                                    + logTailer.bytesLeftUpperBound(readableEnd)
+                                    - recordBytesSent)];
             int filled = fillFrame(frame, logTailer);
-            progress.recordRead(logTailer.position(), logTailer.operations(), hasPendingRecord ? logTailer.time() : 0);
+            progress.recordRead(
+                    logTailer.consumedSequences(), logTailer.operationCount(), hasPendingRecord ? logTailer.time() : 0);
             replicas.recordSentOperations(operationsSent - sentBeforeFrame);
             if (filled > ReplicationChannel.HEADER_BYTES) {
                 channel.sendLog(filled == frame.length ? frame : Arrays.copyOf(frame, filled));
@@ -440,14 +447,14 @@ public final class ReplicationSender implements Closeable {
             }
             // Announce positions only at record boundaries: the start of the next unsent record, or the end of the log.
             if (!hasPendingRecord || recordBytesSent == 0) {
-                sendPosition(
+                announceSentPosition(
                         progress,
                         hasPendingRecord ? logTailer.recordStart() : readableEnd,
                         hasPendingRecord ? announcedLogPosition : endLogPosition);
             }
             if (!hasPendingRecord) {
                 reachedReadableEnd = true;
-                requestReplicaSync();
+                requestReplicaFsync();
                 if (!refreshedEnd) {
                     // Step again at once: the log may have grown, and earlier steps have consumed the wake-ups.
                     return 0;
@@ -464,18 +471,18 @@ public final class ReplicationSender implements Closeable {
         // Read the log positions first, so that the file positions read afterwards cover them.
         long synced = storage.log().synced();
         long written = storage.log().written();
-        WalPosition stored = storage.log().storedEnd();
-        readableEnd = storage.log().readableEnd();
+        WalPosition stored = storage.log().writtenFilePosition();
+        readableEnd = storage.log().pollReadableEnd();
         // If some written bytes are not readable yet, the readable end covers only the fsynced position.
         endLogPosition = stored.isAfter(readableEnd) ? synced : written;
         reachedReadableEnd = false;
     }
 
-    private void requestReplicaSync() {
+    private void requestReplicaFsync() {
         // Request an fsync of what was sent so far, so that earlier clients do not wait for a later client's writes.
         long awaitedPosition = Math.min(replicas.awaitedSyncedPosition(), announcedLogPosition);
-        if (awaitedPosition > syncRequestedPosition) {
-            syncRequestedPosition = awaitedPosition;
+        if (awaitedPosition > fsyncRequestedPosition) {
+            fsyncRequestedPosition = awaitedPosition;
             channel.send(new ReplicationMessage.SyncRequest());
         }
     }
@@ -494,7 +501,7 @@ public final class ReplicationSender implements Closeable {
                 return filled;
             }
             int chunkBytes = (int) Math.min(remainingBytes, frame.length - filled);
-            RawMemory.copy(logTailer.record() + recordBytesSent, frame, filled, chunkBytes);
+            RawMemory.copy(logTailer.recordAddress() + recordBytesSent, frame, filled, chunkBytes);
             filled += chunkBytes;
             recordBytesSent += chunkBytes;
             if (chunkBytes < remainingBytes) {
@@ -502,13 +509,13 @@ public final class ReplicationSender implements Closeable {
             }
             hasPendingRecord = false;
             recordBytesSent = 0;
-            operationsSent = logTailer.operations();
+            operationsSent = logTailer.operationCount();
         }
         return filled;
     }
 
     /** Announces the position up to which everything was sent. The replica acknowledges that position. */
-    private void sendPosition(ReplicaProgress progress, WalPosition until, long logPosition) {
+    private void announceSentPosition(ReplicaProgress progress, WalPosition until, long logPosition) {
         if (until.isAfter(announcedEnd)) {
             progress.recordSent(
                     until,
@@ -533,7 +540,7 @@ public final class ReplicationSender implements Closeable {
     @Override
     public void close() throws IOException {
         channel.close();
-        ReplicaProgress progress = replica;
+        ReplicaProgress progress = replicaProgress;
         if (progress != null) {
             progress.setStage(ReplicaStatus.Stage.AWAY);
         }

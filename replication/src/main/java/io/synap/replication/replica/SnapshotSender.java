@@ -69,7 +69,7 @@ final class SnapshotSender implements Closeable {
     }
 
     private void takeFreshSnapshot() {
-        CompletableFuture<SnapshotInfo> future = storage.snapshots().snapshotNow();
+        CompletableFuture<SnapshotInfo> future = storage.snapshots().requestSnapshot();
         freshSnapshot = future;
         var _ = future.whenComplete((info, failure) -> wake.run());
     }
@@ -77,9 +77,9 @@ final class SnapshotSender implements Closeable {
     /** Opens a snapshot; false if it, or the log after it, was deleted meanwhile. An open file can be read to its end. */
     private boolean open(SnapshotInfo info) throws IOException {
         storage.log()
-                .holds()
+                .retentionHolds()
                 .hold(replica, storage.log().segmentsFrom(info.sequences()).getFirst());
-        if (!storage.log().oldest().isWithin(info.sequences())
+        if (!storage.log().oldestSequences().isWithin(info.sequences())
                 || !storage.files().exists(info.path(storage.directory()))) {
             return false;
         }
@@ -93,7 +93,7 @@ final class SnapshotSender implements Closeable {
 
     /** Whether the log after the snapshot was deleted, so that the replica could not continue from it. */
     boolean isOutdated() {
-        return openSnapshot != null && !storage.log().oldest().isWithin(openSnapshot.sequences());
+        return openSnapshot != null && !storage.log().oldestSequences().isWithin(openSnapshot.sequences());
     }
 
     /** Whether {@link #next} has returned the last bytes. */

@@ -40,7 +40,7 @@ public final class SnapshotLoader {
             for (int i = nextShard.getAndIncrement(); i < HashSlots.SHARDS; i = nextShard.getAndIncrement()) {
                 int shard = i;
                 reader.readShard(shard, buffer, (address, length) -> machine.restoreItems(shard, address, length));
-                machine.restoreEnd(shard, reader.info().sequences().get(shard), reader.time(shard));
+                machine.completeRestore(shard, reader.info().sequences().get(shard), reader.time(shard));
             }
         }
     }

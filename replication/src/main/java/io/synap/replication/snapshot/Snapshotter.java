@@ -83,7 +83,7 @@ public final class Snapshotter implements AutoCloseable {
     private final Thread thread;
     private final AtomicLong completedCount = new AtomicLong();
     private final AtomicLong failedCount = new AtomicLong();
-    private final AtomicLong polls = new AtomicLong();
+    private final AtomicLong dueCheckCount = new AtomicLong();
 
     /** Waits until the log has committed and synced every operation that a snapshot contains. */
     private final SnapshotLogBarrier logBarrier;
@@ -105,7 +105,7 @@ public final class Snapshotter implements AutoCloseable {
     // Written by the snapshotter's thread.
     private volatile @Nullable Throwable lastFailure;
     private volatile int consecutiveFailures;
-    private volatile boolean running;
+    private volatile boolean snapshotInProgress;
     private volatile long lastDurationNanos;
 
     /**
@@ -143,7 +143,7 @@ public final class Snapshotter implements AutoCloseable {
                 ? initialManifest.histories().getFirst().startedMillis()
                 : initialManifest.snapshots().getFirst().takenMillis();
         long waitedMillis = Math.clamp(clock.millis() - sinceMillis, 0, options.intervalMillis());
-        this.lastAttemptNanos = nanos() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
+        this.lastAttemptNanos = nowNanos() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
         this.nextNumber = manifest.manifest().snapshots().stream()
                         .mapToLong(SnapshotInfo::number)
                         .max()
@@ -181,7 +181,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** Takes a snapshot that includes at least everything applied so far. */
-    public CompletableFuture<SnapshotInfo> snapshotNow() {
+    public CompletableFuture<SnapshotInfo> requestSnapshot() {
         return runExclusive(this::takeSnapshot);
     }
 
@@ -206,13 +206,13 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** The number of snapshots that failed since the start. */
-    public long failures() {
+    public long failedCount() {
         return failedCount.get();
     }
 
     /** The number of checks whether an automatic snapshot is due. */
-    long polls() {
-        return polls.get();
+    long dueCheckCount() {
+        return dueCheckCount.get();
     }
 
     public @Nullable Throwable lastFailure() {
@@ -229,8 +229,8 @@ public final class Snapshotter implements AutoCloseable {
         return lastDurationNanos;
     }
 
-    public boolean isRunning() {
-        return running;
+    public boolean isSnapshotInProgress() {
+        return snapshotInProgress;
     }
 
     /** Stops the thread; a snapshot in progress is cancelled. */
@@ -279,7 +279,7 @@ public final class Snapshotter implements AutoCloseable {
                 return next;
             }
             boolean due = observeDiskAndCheckDue();
-            polls.incrementAndGet();
+            dueCheckCount.incrementAndGet();
             if (due) {
                 return new Task(this::takeSnapshot, new CompletableFuture<>());
             }
@@ -296,7 +296,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** Returns the current time. Stepped mode uses only the injected clock, so that it is deterministic. */
-    private long nanos() {
+    private long nowNanos() {
         return log.isStepped() ? TimeUnit.MILLISECONDS.toNanos(clock.millis()) : System.nanoTime();
     }
 
@@ -317,12 +317,12 @@ public final class Snapshotter implements AutoCloseable {
                                 historyFiles,
                                 snapshots,
                                 trimmableLogBytes(snapshots),
-                                nanos() - lastAttemptNanos,
+                                nowNanos() - lastAttemptNanos,
                                 clock.millis()))
-                || (retryNanos > 0 && nanos() - lastAttemptNanos >= retryNanos)
+                || (retryNanos > 0 && nowNanos() - lastAttemptNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedAtLastAttempt
-                        && TimeUnit.NANOSECONDS.toMillis(nanos() - lastAttemptNanos) >= options.intervalMillis());
+                        && TimeUnit.NANOSECONDS.toMillis(nowNanos() - lastAttemptNanos) >= options.intervalMillis());
     }
 
     /**
@@ -333,7 +333,7 @@ public final class Snapshotter implements AutoCloseable {
     private boolean isDueForDiskSpace(long logGrowthBytes, long freeDiskBytes) {
         if (log.capacity() != LogCapacity.ENOUGH) {
             boolean isWorthRetrying = lastFailure == null || log.appended() != appendedAtLastAttempt;
-            return isWorthRetrying && nanos() - lastAttemptNanos >= DISK_FULL_PAUSE_NANOS;
+            return isWorthRetrying && nowNanos() - lastAttemptNanos >= DISK_FULL_PAUSE_NANOS;
         }
         // The log has grown by more than half of the remaining space, and a snapshot is still likely to fit.
         return logGrowthBytes >= SMALL_LOG_BYTES
@@ -343,7 +343,7 @@ public final class Snapshotter implements AutoCloseable {
 
     /** The size of the log that is retained for these snapshots; 0 if it is a single segment. */
     private long trimmableLogBytes(List<SnapshotInfo> snapshots) {
-        List<Long> segments = log.segmentsFrom(logStart(snapshots));
+        List<Long> segments = log.segmentsFrom(logRetentionStart(snapshots));
         return segments.size() < 2 ? 0 : log.bytesAfter(new WalPosition(segments.getFirst(), 0));
     }
 
@@ -351,7 +351,7 @@ public final class Snapshotter implements AutoCloseable {
      * Returns the sequences after which the log must be retained. With only one snapshot, the fallback is an empty
      * state and the whole log.
      */
-    private static ShardSequenceVector logStart(List<SnapshotInfo> snapshots) {
+    private static ShardSequenceVector logRetentionStart(List<SnapshotInfo> snapshots) {
         return snapshots.size() < 2
                 ? ShardSequenceVector.ZERO
                 : snapshots.getLast().sequences();
@@ -367,7 +367,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     private SnapshotInfo takeSnapshot() throws IOException {
-        running = true;
+        snapshotInProgress = true;
         long startNanos = System.nanoTime();
         long logBytesAtStart = log.storedBytes();
         long appendedAtStart = log.appended();
@@ -391,8 +391,8 @@ public final class Snapshotter implements AutoCloseable {
             // Update these even after a failure, so that the next attempt does not follow at once.
             logBytesAtLastAttempt = logBytesAtStart;
             appendedAtLastAttempt = appendedAtStart;
-            lastAttemptNanos = nanos();
-            running = false;
+            lastAttemptNanos = nowNanos();
+            snapshotInProgress = false;
         }
     }
 
@@ -433,13 +433,13 @@ public final class Snapshotter implements AutoCloseable {
             throw e;
         }
         StorageManifest updatedManifest = addToManifest(info);
-        historyFiles.snapshotListed(snapshotSerial);
+        historyFiles.onSnapshotAddedToManifest(snapshotSerial);
         deleteObsoleteFiles(updatedManifest);
         return info;
     }
 
     private StorageManifest addToManifest(SnapshotInfo info) throws IOException {
-        long segment = log.storedSynced().segment();
+        long segment = log.syncedFilePosition().segment();
         try {
             return manifest.change(m -> m.withSnapshot(info).withSegmentAtLeast(segment));
         } catch (IOException e) {
@@ -458,14 +458,14 @@ public final class Snapshotter implements AutoCloseable {
             files.delete(temporary);
         }
         try (FileHandle file = files.create(temporary);
-                SnapshotWriter writer = new SnapshotWriter(file, random.nextInt(), throttle())) {
+                SnapshotWriter writer = new SnapshotWriter(file, random.nextInt(), newThrottle())) {
             var history = manifest.manifest().history().id();
             writer.begin(number, history, takenMillis);
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 writeShard(writer, shard);
             }
             logBarrier.await(writer.sequences());
-            historyFiles.awaitDurable(snapshotSerial, this::isStopped, writer::writeHistoryFile);
+            historyFiles.awaitDurableOrEmbed(snapshotSerial, this::isStopped, writer::writeHistoryFile);
             long bytes = writer.end();
             return new SnapshotInfo(number, history, takenMillis, bytes, writer.sequences());
         }
@@ -487,7 +487,7 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private SnapshotThrottle throttle() {
+    private SnapshotThrottle newThrottle() {
         return new SnapshotThrottle(options.bytesPerSecond(), this::isStopped);
     }
 
@@ -504,7 +504,7 @@ public final class Snapshotter implements AutoCloseable {
     /** Deletes snapshots that are not in the manifest, and log segments that no snapshot needs. */
     private void deleteObsoleteFiles(StorageManifest currentManifest) throws IOException {
         SnapshotFiles.deleteUnlisted(files, directory, currentManifest);
-        int trimmed = log.trim(logStart(currentManifest.snapshots()));
+        int trimmed = log.trim(logRetentionStart(currentManifest.snapshots()));
         LOG.debug("{} log segments deleted", trimmed);
     }
 

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Unwritten: the engine has added it, and {@link HistoryFileFlusher} writes it in the background. Reads are
  *       served from memory. Until the file is durable, its events are in the log, or embedded in each snapshot that
  *       refers to it.
- *   <li>Stored: reads go through the {@link BlockCache}. After a miss, the caller uses {@link #load} and reads again.
+ *   <li>Stored: reads go through the {@link BlockCache}. After a miss, the caller uses {@link #loadAndPin} and reads again.
  *   <li>Released: no room refers to it. {@link HistoryFileTable} decides when it can be deleted.
  * </ul>
  *
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * ranges.
  *
  * <p>Failed writes are retried, and too many unwritten bytes apply backpressure to replay. A missing or damaged file
- * fails only the reads that need it, and is listed by {@link #unavailable} for repair.
+ * fails only the reads that need it, and is listed by {@link #missingOrDamagedFiles} for repair.
  */
 public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseable {
     /** Receives the content of a history file. The address is valid only during the call. */
@@ -58,7 +58,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * The higher limit that applies while writes fail. Replay must continue then, because a later operation may trim a
      * stream and so free disk space.
      */
-    private static final long UNWRITABLE_BYTES_MAX = 4 * UNWRITTEN_BYTES_MAX;
+    private static final long FAILING_DISK_UNWRITTEN_BYTES_MAX = 4 * UNWRITTEN_BYTES_MAX;
 
     private static final long STALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long POLL_MILLIS = 100;
@@ -95,7 +95,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /**
      * Opens the store of a locked data directory. Existing files count as released until the engine retains them.
      *
-     * @param stepped whether the store has no threads; its owner then calls {@link #step}, and {@link #load} reads
+     * @param stepped whether the store has no threads; its owner then calls {@link #step}, and {@link #loadAndPin} reads
      *     synchronously
      * @param clock paces the background scan in stepped mode
      */
@@ -123,7 +123,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      */
     @Override
     public void add(HistoryFileId fileId, int length, LongConsumer content) {
-        if (table.markAddedIfPresent(fileId)) {
+        if (table.markAddedByReplayIfPresent(fileId)) {
             return;
         }
         HistoryFileBufferPool.Buffer buffer = buffers.acquire(length);
@@ -133,14 +133,15 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
             buffers.release(buffer);
             throw e;
         }
-        table.add(fileId, length, buffer);
+        table.enqueueContent(fileId, length, buffer);
         flusher.start();
     }
 
     /** Queues a reseal of the source file. */
     @Override
-    public void addErased(HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased) {
-        table.addErased(fileId, source, length, erased);
+    public void addCopyWithErasedRanges(
+            HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased) {
+        table.enqueueReseal(fileId, source, length, erased);
         flusher.start();
     }
 
@@ -158,21 +159,21 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         table.release(fileId);
     }
 
-    /** Keeps a file for an incoming shard migration, until {@link #unreserve}. */
+    /** Keeps a file for an incoming shard migration, until {@link #releaseWeakly}. */
     @Override
-    public void reserve(HistoryFileId fileId) {
-        table.reserve(fileId, 1);
+    public void retainWeakly(HistoryFileId fileId) {
+        table.adjustReservations(fileId, 1);
     }
 
     @Override
-    public void unreserve(HistoryFileId fileId) {
-        table.reserve(fileId, -1);
+    public void releaseWeakly(HistoryFileId fileId) {
+        table.adjustReservations(fileId, -1);
     }
 
     /** Copies a range from memory or the cache to the native address {@code target}. Returns false on a cache miss. */
     @Override
-    public boolean read(HistoryFileId fileId, int position, int length, long target) {
-        return length == 0 || table.read(fileId, position, length, target);
+    public boolean readIfInMemory(HistoryFileId fileId, int position, int length, long target) {
+        return length == 0 || table.tryReadFromMemory(fileId, position, length, target);
     }
 
     /**
@@ -180,7 +181,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * io.synap.protocol.error.SynapException} if too many loads wait or too much is pinned.
      */
     @Override
-    public CompletionStage<Pin> load(List<HistoryFileRange> ranges) {
+    public CompletionStage<Pin> loadAndPin(List<HistoryFileRange> ranges) {
         return loader.load(ranges);
     }
 
@@ -208,7 +209,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * Adds a listener that runs after a file was written or deleted, or a write has failed. It runs on any writer
      * thread, possibly concurrently.
      */
-    public void onWritten(Runnable listener) {
+    public void addWriteProgressListener(Runnable listener) {
         writeListeners.add(listener);
     }
 
@@ -227,7 +228,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** Whether a follower or replica may apply the next operation. */
     public boolean hasReplayCapacity() {
-        return unwrittenBytes() < (table.isFailing() ? UNWRITABLE_BYTES_MAX : UNWRITTEN_BYTES_MAX);
+        return unwrittenBytes() < (table.isFailing() ? FAILING_DISK_UNWRITTEN_BYTES_MAX : UNWRITTEN_BYTES_MAX);
     }
 
     /** Runs the action once, on any thread, when {@link #hasReplayCapacity} is true. */
@@ -300,12 +301,12 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** Whether the file is durable and not known to be damaged. */
     public boolean isStored(HistoryFileId fileId) {
-        return table.test(fileId, HistoryFileState::isStored);
+        return table.stateMatches(fileId, HistoryFileState::isStored);
     }
 
     /** Whether the file is neither on disk nor waiting to be written. */
     public boolean isMissing(HistoryFileId fileId) {
-        return !table.test(fileId, state -> state.fileBytes > 0 || state.unwritten);
+        return !table.stateMatches(fileId, state -> state.fileBytes > 0 || state.unwritten);
     }
 
     /** Verifies a referenced file, so that {@link #isStored} is up to date. It blocks. */
@@ -314,17 +315,17 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     }
 
     /** The files that the newest snapshot, the log after it or the state can refer to. */
-    public List<HistoryFileId> sinceNewestSnapshot() {
-        return table.sinceNewestSnapshot();
+    public List<HistoryFileId> filesNeededSinceNewestSnapshot() {
+        return table.neededSinceNewestSnapshot();
     }
 
     /** The referenced files that are known to be missing or damaged. */
-    public List<HistoryFileId> unavailable() {
-        return table.unavailable();
+    public List<HistoryFileId> missingOrDamagedFiles() {
+        return table.unreadableFiles();
     }
 
     /**
-     * Adds a listener that runs when {@link #unavailable} may have grown. It runs on any thread, possibly under a
+     * Adds a listener that runs when {@link #missingOrDamagedFiles} may have grown. It runs on any thread, possibly under a
      * shard's lock.
      */
     public void onUnavailable(Runnable listener) {
@@ -340,23 +341,23 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     }
 
     /** Prevents the deletion of these files, even if they arrive later. */
-    public Pin hold(Collection<HistoryFileId> fileIds) {
+    public Pin preventDeletion(Collection<HistoryFileId> fileIds) {
         List<HistoryFileId> held = List.copyOf(fileIds);
-        held.forEach(fileId -> table.hold(fileId, 1));
-        return idempotentPin(() -> held.forEach(fileId -> table.hold(fileId, -1)));
+        held.forEach(fileId -> table.adjustHolds(fileId, 1));
+        return idempotentPin(() -> held.forEach(fileId -> table.adjustHolds(fileId, -1)));
     }
 
     /** Prevents all deletions. */
-    public Pin holdAll() {
-        table.holdAll(1);
-        return idempotentPin(() -> table.holdAll(-1));
+    public Pin preventAllDeletions() {
+        table.adjustGlobalHolds(1);
+        return idempotentPin(() -> table.adjustGlobalHolds(-1));
     }
 
-    private static Pin idempotentPin(Runnable end) {
+    private static Pin idempotentPin(Runnable releaseAction) {
         AtomicBoolean ended = new AtomicBoolean();
         return () -> {
             if (ended.compareAndSet(false, true)) {
-                end.run();
+                releaseAction.run();
             }
         };
     }
@@ -367,9 +368,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * @throws IOException with the file's name, if it is missing or damaged
      */
     public OutgoingHistoryFile openForSending(HistoryFileId fileId) throws IOException {
-        Pin hold = hold(List.of(fileId));
+        Pin hold = preventDeletion(List.of(fileId));
         try {
-            for (HistoryFileState unwritten : table.retryWrites(state -> state.id.equals(fileId))) {
+            for (HistoryFileState unwritten : table.selectUnwrittenAndRetry(state -> state.id.equals(fileId))) {
                 awaitWritten(unwritten, () -> false);
             }
             long bytes = files.verify(fileId);
@@ -403,11 +404,12 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      *
      * @throws IOException if a file can be neither written nor embedded, or if the caller has stopped
      */
-    public void awaitDurable(long snapshotSerial, BooleanSupplier stopped, ContentSink snapshot) throws IOException {
+    public void awaitDurableOrEmbed(long snapshotSerial, BooleanSupplier stopped, ContentSink snapshot)
+            throws IOException {
         // The snapshot has copied all shards, so a recovery from it will not recreate these files by log replay.
-        table.onImagesWritten();
+        table.onSnapshotShardsWritten();
         boolean waitsForDisk = true;
-        for (HistoryFileState fileState : table.retryWrites(state -> state.isNeededFrom(snapshotSerial))) {
+        for (HistoryFileState fileState : table.selectUnwrittenAndRetry(state -> state.isNeededFrom(snapshotSerial))) {
             try {
                 if (waitsForDisk) {
                     awaitWritten(fileState, stopped);
@@ -421,18 +423,19 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
                 waitsForDisk = false;
             }
             // Embed the file. If that is impossible, the snapshot has to wait for the write after all.
-            if (!copyContent(fileState.id, stopped, snapshot)) {
+            if (!tryCopyUnwrittenContent(fileState.id, stopped, snapshot)) {
                 awaitWritten(fileState, stopped);
             }
         }
-        folder.writeRequired(table.required());
+        folder.writeRequired(table.requiredForRecovery());
     }
 
     /**
      * Passes the content of an unwritten file to the sink. Returns false if the file is already written, or its content
      * cannot be read.
      */
-    private boolean copyContent(HistoryFileId id, BooleanSupplier stopped, ContentSink sink) throws IOException {
+    private boolean tryCopyUnwrittenContent(HistoryFileId id, BooleanSupplier stopped, ContentSink sink)
+            throws IOException {
         HistoryFileState state = table.pin(id);
         try {
             HistoryFileBufferPool.Buffer content = state.content;
@@ -447,7 +450,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     }
 
     private void awaitWritten(HistoryFileState state, BooleanSupplier stopped) throws IOException {
-        while (!table.isFinished(state)) {
+        while (!table.checkWriteFinished(state)) {
             if (stopped.getAsBoolean()) {
                 throw new IOException("the server is closing");
             }
@@ -458,8 +461,8 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     }
 
     /** Records that the snapshot with this serial number was added to the manifest. */
-    public void snapshotListed(long snapshotSerial) {
-        table.snapshotListed(snapshotSerial);
+    public void onSnapshotAddedToManifest(long snapshotSerial) {
+        table.onSnapshotAddedToManifest(snapshotSerial);
     }
 
     /** The bytes of the files whose deletion waits only for snapshots. */
@@ -478,7 +481,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Ends the recovery, and logs the referenced files that are missing. */
     public void onRecovered() {
         writeRequiredList();
-        List<HistoryFileId> missing = unavailable();
+        List<HistoryFileId> missing = missingOrDamagedFiles();
         if (!missing.isEmpty()) {
             LOG.error(
                     "{} history files are missing in {}, and reads of their events fail. Unless another server has"
@@ -495,7 +498,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      */
     public void writeRequiredList() {
         try {
-            folder.writeRequired(table.required());
+            folder.writeRequired(table.requiredForRecovery());
         } catch (IOException e) {
             LOG.warn(
                     "{} is outdated, so doctor may not find a missing file: {}",

@@ -226,7 +226,7 @@ final class HistoryFileFlusher {
         writesAtTick = table.finishedWrites();
         if (recheckQueue.isEmpty() && now - recheckDueNanos >= 0) {
             recheckDueNanos = now + RECHECK_NANOS;
-            recheckQueue.addAll(table.unavailable());
+            recheckQueue.addAll(table.unreadableFiles());
         }
         if (scanQueue.isEmpty() && now - scanDueNanos >= 0) {
             scanDueNanos = now + SCAN_NANOS;

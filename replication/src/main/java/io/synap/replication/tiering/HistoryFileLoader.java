@@ -58,7 +58,7 @@ final class HistoryFileLoader {
 
     private final HistoryFolder folder;
     private final HistoryFileTable table;
-    private final HistoryFileOperations files;
+    private final HistoryFileOperations fileOperations;
     private final BlockCache cache;
     private final boolean stepped;
     private final ThreadPoolExecutor readerPool;
@@ -68,12 +68,12 @@ final class HistoryFileLoader {
     HistoryFileLoader(
             HistoryFolder folder,
             HistoryFileTable table,
-            HistoryFileOperations files,
+            HistoryFileOperations fileOperations,
             BlockCache cache,
             boolean stepped) {
         this.folder = folder;
         this.table = table;
-        this.files = files;
+        this.fileOperations = fileOperations;
         this.cache = cache;
         this.stepped = stepped;
         this.readerPool = new ThreadPoolExecutor(
@@ -157,8 +157,8 @@ final class HistoryFileLoader {
                         ErrorCode.VALUE_TOO_LARGE,
                         "the request needs %d bytes of history at once; read fewer events, or raise persistence.history.cache_bytes"
                                 .formatted(bytes)));
-            } else if (pinCached()) {
-                complete();
+            } else if (tryPinAllFromCache()) {
+                completeOrReleasePins();
             } else if (stepped) {
                 run();
             } else {
@@ -183,7 +183,7 @@ final class HistoryFileLoader {
                 if (range.length() > 0) {
                     int last = (range.position() + range.length() - 1) / BLOCK_BYTES;
                     blocksByFile
-                            .computeIfAbsent(range.fileId(), this::pinFile)
+                            .computeIfAbsent(range.fileId(), this::pinFileAndGetBlockSet)
                             .set(range.position() / BLOCK_BYTES, last + 1);
                 }
             }
@@ -194,13 +194,13 @@ final class HistoryFileLoader {
          * Pins a file, and returns the set that collects its needed blocks. If the content is still in memory, the set
          * is a throwaway.
          */
-        private BitSet pinFile(HistoryFileId id) {
+        private BitSet pinFileAndGetBlockSet(HistoryFileId id) {
             HistoryFileState fileOnDisk = table.pinForReading(id, pinnedFiles);
             return fileOnDisk == null ? new BitSet() : neededBlocks.computeIfAbsent(fileOnDisk, _ -> new BitSet());
         }
 
         /** Pins all blocks or none, so that waiting loads take no memory. */
-        private boolean pinCached() {
+        private boolean tryPinAllFromCache() {
             for (Map.Entry<HistoryFileState, BitSet> entry : neededBlocks.entrySet()) {
                 BitSet blocks = entry.getValue();
                 for (int index = blocks.nextSetBit(0); index >= 0; index = blocks.nextSetBit(index + 1)) {
@@ -263,7 +263,7 @@ final class HistoryFileLoader {
             // Pin the file again for the read-ahead, because the caller may close this load as soon as it is complete.
             HistoryFileState state = table.pin(reader.state.id);
             try {
-                complete();
+                completeOrReleasePins();
                 if (sequential) {
                     var _ = reader.readAhead(blocks.length(), READ_AHEAD_BYTES, !stepped);
                 }
@@ -273,14 +273,14 @@ final class HistoryFileLoader {
         }
 
         /** Hands the pins to the caller, or releases them if the result was already cancelled. */
-        private void complete() {
+        private void completeOrReleasePins() {
             if (!result.complete(this)) {
                 close();
             }
         }
 
         private void repairOrFail(HistoryFileState state, IOException cause) {
-            files.onReadFailure(state, cause);
+            fileOperations.onReadFailure(state, cause);
             IOException failure = folder.withRelativePath(state.id, cause);
             Function<HistoryFileId, ? extends CompletionStage<?>> action = repairAction;
             if (action == null || !repairAttempted.add(state.id)) {
@@ -368,7 +368,7 @@ final class HistoryFileLoader {
                 }
                 return true;
             } catch (IOException e) {
-                files.onReadFailure(state, folder.withFileName(state.id, e));
+                fileOperations.onReadFailure(state, folder.withFileName(state.id, e));
                 return false;
             }
         }

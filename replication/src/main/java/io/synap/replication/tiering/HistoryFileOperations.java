@@ -61,7 +61,7 @@ final class HistoryFileOperations {
             }
         } catch (CorruptDataException | MissingHistoryFileException e) {
             LOG.error("{} cannot be written, because {}", folder.path(state.id), e.getMessage());
-            table.abandon(state);
+            table.abandonReseal(state);
             onUnavailable.run();
         } catch (IOException e) {
             // Verify the source. If it caused the failure, a repair can fetch the resealed file instead.
@@ -129,7 +129,7 @@ final class HistoryFileOperations {
         try {
             long bytes = folder.verify(id, state.length);
             // The file was missing or damaged and has been restored, possibly without an fsync.
-            if (!table.test(id, HistoryFileState::isStored)) {
+            if (!table.stateMatches(id, HistoryFileState::isStored)) {
                 try (FileHandle file = files.open(folder.path(id))) {
                     file.sync();
                 }
@@ -152,7 +152,7 @@ final class HistoryFileOperations {
     /** Verifies a file if it is written and a stream still references it. */
     void verifyIfReferenced(HistoryFileId id) {
         try {
-            if (table.test(id, state -> state.references > 0 && !state.unwritten)) {
+            if (table.stateMatches(id, state -> state.references > 0 && !state.unwritten)) {
                 var _ = verify(id);
             }
         } catch (IOException e) {

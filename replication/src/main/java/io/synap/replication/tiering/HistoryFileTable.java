@@ -63,7 +63,7 @@ final class HistoryFileTable {
     // Written under the lock.
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final AtomicLong finishedWrites = new AtomicLong();
-    private volatile long progressNanos;
+    private volatile long lastProgressNanos;
     private volatile boolean failing;
     private volatile boolean closed;
 
@@ -77,7 +77,7 @@ final class HistoryFileTable {
     /**
      * If the file is already stored or queued for writing, records that a log replay would create it, and returns true.
      */
-    synchronized boolean markAddedIfPresent(HistoryFileId id) {
+    synchronized boolean markAddedByReplayIfPresent(HistoryFileId id) {
         HistoryFileState state = states.get(id);
         if (state == null || !(state.unwritten || state.isStored())) {
             return false;
@@ -86,8 +86,8 @@ final class HistoryFileTable {
         return true;
     }
 
-    synchronized void add(HistoryFileId id, int length, HistoryFileBufferPool.Buffer content) {
-        if (closed || markAddedIfPresent(id) || getOrCreate(id).content != null) {
+    synchronized void enqueueContent(HistoryFileId id, int length, HistoryFileBufferPool.Buffer content) {
+        if (closed || markAddedByReplayIfPresent(id) || getOrCreate(id).content != null) {
             buffers.release(content);
             return;
         }
@@ -97,11 +97,11 @@ final class HistoryFileTable {
     }
 
     /** Queues a reseal: a copy of the source file with these ranges erased. */
-    synchronized void addErased(HistoryFileId id, HistoryFileId source, int length, List<HistoryFileRange> erased) {
+    synchronized void enqueueReseal(HistoryFileId id, HistoryFileId source, int length, List<HistoryFileRange> erased) {
         HistoryFileState sourceState = getOrCreate(source);
         // A replay of this operation after a restart would read the source, so recovery requires that file.
         sourceState.readByReplay = true;
-        if (!closed && !markAddedIfPresent(id)) {
+        if (!closed && !markAddedByReplayIfPresent(id)) {
             HistoryFileState state = getOrCreate(id);
             sourceState.holds++;
             state.source = sourceState;
@@ -121,7 +121,7 @@ final class HistoryFileTable {
         state.addedByReplay = true;
         state.releasedAtSnapshot = lastSnapshotSerial;
         if (unwritten.isEmpty()) {
-            progressNanos = System.nanoTime();
+            lastProgressNanos = System.nanoTime();
         }
         unwritten.add(state);
         unwrittenBytes.addAndGet(length);
@@ -133,7 +133,7 @@ final class HistoryFileTable {
      * Copies a range from memory or the block cache to the native address {@code target}. Returns false on a cache
      * miss.
      */
-    synchronized boolean read(HistoryFileId id, int position, int length, long target) {
+    synchronized boolean tryReadFromMemory(HistoryFileId id, int position, int length, long target) {
         for (HistoryFileState state = states.get(id); state != null; state = state.source) {
             if (state.content != null) {
                 Objects.checkFromIndexSize(position, length, state.length);
@@ -169,8 +169,10 @@ final class HistoryFileTable {
         }
     }
 
-    /** The ranges that are erased in a pinned file, but which {@link #read} can still find in its sources. */
-    synchronized List<HistoryFileRange> erased(HistoryFileState state) {
+    /**
+     * The ranges that are erased in a pinned file, but which {@link #tryReadFromMemory} can still find in its sources.
+     */
+    synchronized List<HistoryFileRange> erasedRanges(HistoryFileState state) {
         List<HistoryFileRange> erased = new ArrayList<>();
         for (HistoryFileState current = state; current != null; current = current.source) {
             erased.addAll(current.erased);
@@ -211,20 +213,20 @@ final class HistoryFileTable {
         reclassify(state);
     }
 
-    synchronized void reserve(HistoryFileId id, int delta) {
+    synchronized void adjustReservations(HistoryFileId id, int delta) {
         HistoryFileState state = getOrCreate(id);
         state.reservations += delta;
         state.releasedAtSnapshot = lastSnapshotSerial;
         reclassify(state);
     }
 
-    synchronized void hold(HistoryFileId id, int delta) {
+    synchronized void adjustHolds(HistoryFileId id, int delta) {
         HistoryFileState state = getOrCreate(id);
         state.holds += delta;
         reclassify(state);
     }
 
-    synchronized void holdAll(int delta) {
+    synchronized void adjustGlobalHolds(int delta) {
         globalHolds += delta;
     }
 
@@ -233,7 +235,7 @@ final class HistoryFileTable {
     /** Records a file that was found at startup. */
     synchronized void addExisting(HistoryFileId id, long bytes) {
         HistoryFileState state = getOrCreate(id);
-        setFile(state, /* exists= */ true, bytes);
+        updateDiskUsage(state, /* exists= */ true, bytes);
         reclassify(state);
     }
 
@@ -244,7 +246,7 @@ final class HistoryFileTable {
         if (!state.hasFile && !state.unwritten) {
             state.releasedAtSnapshot = lastSnapshotSerial;
         }
-        setFile(state, /* exists= */ true, bytes);
+        updateDiskUsage(state, /* exists= */ true, bytes);
         state.damaged = damaged;
         dequeue(state);
         reclassify(state);
@@ -255,7 +257,7 @@ final class HistoryFileTable {
         readErrors++;
         boolean wasStored = state.isStored();
         if (failure instanceof MissingHistoryFileException) {
-            setFile(state, /* exists= */ false, 0);
+            updateDiskUsage(state, /* exists= */ false, 0);
         }
         state.damaged = state.hasFile;
         reclassify(state);
@@ -283,7 +285,7 @@ final class HistoryFileTable {
     /** Records a failed write. The content stays in memory, and the write is retried after the other files. */
     synchronized void recordWriteFailure(HistoryFileState state, IOException failure) {
         writeErrors++;
-        progressNanos = System.nanoTime();
+        lastProgressNanos = System.nanoTime();
         if (state.unwritten) {
             state.writeFailure = failure;
             unwritten.addLast(state);
@@ -294,7 +296,7 @@ final class HistoryFileTable {
     }
 
     /** Gives up on a reseal whose source is lost, so that it does not block snapshots. The file counts as missing. */
-    synchronized void abandon(HistoryFileState state) {
+    synchronized void abandonReseal(HistoryFileState state) {
         writeErrors++;
         dequeue(state);
         reclassify(state);
@@ -310,7 +312,7 @@ final class HistoryFileTable {
             state.writeFailure = null;
             unwrittenBytes.addAndGet(-state.length);
             finishedWrites.incrementAndGet();
-            progressNanos = System.nanoTime();
+            lastProgressNanos = System.nanoTime();
             failing = false;
             if (state.source != null) {
                 state.source.holds--;
@@ -330,7 +332,7 @@ final class HistoryFileTable {
         }
         for (HistoryFileState state : released) {
             if (!state.isHeld() && !state.isNeededFrom(olderSnapshotSerial)) {
-                setFile(state, /* exists= */ false, 0);
+                updateDiskUsage(state, /* exists= */ false, 0);
                 dequeue(state);
                 reclassify(state);
                 return state.id;
@@ -339,7 +341,7 @@ final class HistoryFileTable {
         return null;
     }
 
-    private void setFile(HistoryFileState state, boolean exists, long bytes) {
+    private void updateDiskUsage(HistoryFileState state, boolean exists, long bytes) {
         fileCount += (exists ? 1 : 0) - (state.hasFile ? 1 : 0);
         diskBytes += bytes - state.fileBytes;
         state.hasFile = exists;
@@ -356,7 +358,7 @@ final class HistoryFileTable {
      * Records that a snapshot has read all shards. A recovery from it skips the earlier operations, so it neither
      * recreates nor reads their files.
      */
-    synchronized void onImagesWritten() {
+    synchronized void onSnapshotShardsWritten() {
         for (HistoryFileState state : states.values()) {
             state.addedByReplay = false;
             state.readByReplay = false;
@@ -367,20 +369,20 @@ final class HistoryFileTable {
      * Returns the files that recovery needs and cannot recreate by replaying the log; see
      * {@link RequiredHistoryFileList}.
      */
-    synchronized List<HistoryFileId> required() {
+    synchronized List<HistoryFileId> requiredForRecovery() {
         return select(
                 state -> (state.references > 0 || state.readByReplay) && !state.addedByReplay && !state.unwritten);
     }
 
     /** Records that a snapshot was added to the manifest, which keeps the last two. */
-    synchronized void snapshotListed(long snapshotSerial) {
+    synchronized void onSnapshotAddedToManifest(long snapshotSerial) {
         olderSnapshotSerial = newerSnapshotSerial;
         newerSnapshotSerial = snapshotSerial;
         signal();
     }
 
     /** Returns the unwritten files that match the filter. If there are any, failed writes are retried at once. */
-    synchronized List<HistoryFileState> retryWrites(Predicate<HistoryFileState> filter) {
+    synchronized List<HistoryFileState> selectUnwrittenAndRetry(Predicate<HistoryFileState> filter) {
         List<HistoryFileState> selected = unwritten.stream().filter(filter).toList();
         if (!selected.isEmpty()) {
             unwritten.forEach(state -> state.writeFailure = null);
@@ -394,7 +396,7 @@ final class HistoryFileTable {
      *
      * @throws IOException if an attempt to write the file or one of its sources has failed
      */
-    synchronized boolean isFinished(HistoryFileState state) throws IOException {
+    synchronized boolean checkWriteFinished(HistoryFileState state) throws IOException {
         for (HistoryFileState current = state; current != null && current.unwritten; current = current.source) {
             if (current.writeFailure != null) {
                 throw new IOException(current.writeFailure.getMessage(), current.writeFailure);
@@ -422,12 +424,12 @@ final class HistoryFileTable {
     }
 
     /** Returns the files that the newest snapshot, the log after it or the current data can refer to. */
-    synchronized List<HistoryFileId> sinceNewestSnapshot() {
+    synchronized List<HistoryFileId> neededSinceNewestSnapshot() {
         return select(state ->
                 state.isNeededFrom(newerSnapshotSerial) && (state.hasFile || state.unwritten || state.references > 0));
     }
 
-    synchronized boolean test(HistoryFileId id, Predicate<HistoryFileState> condition) {
+    synchronized boolean stateMatches(HistoryFileId id, Predicate<HistoryFileState> condition) {
         HistoryFileState state = states.get(id);
         return state != null && condition.test(state);
     }
@@ -437,7 +439,7 @@ final class HistoryFileTable {
         return state == null ? 0 : state.fileBytes;
     }
 
-    synchronized List<HistoryFileId> unavailable() {
+    synchronized List<HistoryFileId> unreadableFiles() {
         return unreadable.stream().map(state -> state.id).toList();
     }
 
@@ -460,7 +462,7 @@ final class HistoryFileTable {
 
     /** The time since the last write completed or failed; 0 if no file is unwritten. */
     long stalledNanos() {
-        return unwrittenBytes.get() == 0 ? 0 : System.nanoTime() - progressNanos;
+        return unwrittenBytes.get() == 0 ? 0 : System.nanoTime() - lastProgressNanos;
     }
 
     long finishedWrites() {

@@ -40,7 +40,7 @@ final class ResealReader {
      * be read.
      */
     boolean copy(HistoryFileState state, DiskHistoryFileStore.ContentSink sink) throws IOException {
-        List<HistoryFileRange> erased = table.erased(state);
+        List<HistoryFileRange> erased = table.erasedRanges(state);
         try (FileIoBuffer buffer = new FileIoBuffer(state.length)) {
             for (int block = 0; block < HistoryFileFormat.blockCount(state.length); block++) {
                 int position = block * HistoryFileFormat.BLOCK_BYTES;
@@ -63,7 +63,7 @@ final class ResealReader {
             for (int poll = 0; poll < POLLS_MAX && !stopped.getAsBoolean(); poll++) {
                 try {
                     var _ = load.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
-                    return table.read(range.fileId(), range.position(), range.length(), target);
+                    return table.tryReadFromMemory(range.fileId(), range.position(), range.length(), target);
                 } catch (TimeoutException e) {
                     // Check whether the caller has stopped.
                 }

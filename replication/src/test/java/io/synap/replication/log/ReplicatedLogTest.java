@@ -164,10 +164,10 @@ final class ReplicatedLogTest {
         assertThat(first).hasSize(ReplicatedLog.ENTRY_BYTES_MAX);
         assertThat(leader.agree(TERM, first)).isTrue();
         assertThat(follower.agree(TERM, first)).isTrue();
-        assertThat(follower.log.isBetweenRecords()).isFalse();
+        assertThat(follower.log.isAtRecordBoundary()).isFalse();
         assertThat(leader.log.synced()).isZero();
         agreeUntil(position);
-        assertThat(follower.log.isBetweenRecords()).isTrue();
+        assertThat(follower.log.isAtRecordBoundary()).isTrue();
         assertSameContent();
     }
 
@@ -262,7 +262,7 @@ final class ReplicatedLogTest {
         leader.log.stepDown(new IOException("refused"));
         // A thread that had asked for capacity before may still append.
         leader.append(1, "b", 10);
-        assertThat(leader.log.step()).isFalse();
+        assertThat(leader.log.proposeNextEntry()).isFalse();
         assertThat(proposed).isEmpty();
     }
 
@@ -301,7 +301,7 @@ final class ReplicatedLogTest {
     @Test
     void leadershipTransferDisablesLeaseReadsForRestOfTerm() throws Exception {
         agreeUntil(leader.write(1, "a", 10));
-        FutureTask<Boolean> resigning = new FutureTask<>(() -> leader.log.prepareTransfer(20_000));
+        FutureTask<Boolean> resigning = new FutureTask<>(() -> leader.log.commitAllAndStopLeading(20_000));
         Thread.startVirtualThread(resigning);
         leader.agree(TERM, next());
         assertThat(resigning.get()).isTrue();
@@ -318,13 +318,13 @@ final class ReplicatedLogTest {
     void readAfterReelectionNeedsFreshQuorumConfirmationOfLeadership() throws Exception {
         try (Member member = new Member(3, true)) {
             member.log.becomeLeader(TERM, proposed::add);
-            FutureTask<Boolean> resigning = new FutureTask<>(() -> member.log.prepareTransfer(20_000));
+            FutureTask<Boolean> resigning = new FutureTask<>(() -> member.log.commitAllAndStopLeading(20_000));
             Thread.startVirtualThread(resigning);
-            awaitTrue(member.log::step);
+            awaitTrue(member.log::proposeNextEntry);
             long neverProposed = member.log.readBarrier();
             member.agree(TERM, next());
             assertThat(resigning.get()).isTrue();
-            member.log.becomeFollower();
+            member.log.completeTransferAsFollower();
             assertThat(member.log.synced()).isGreaterThanOrEqualTo(neverProposed);
 
             member.log.becomeLeader(TERM + 2, proposed::add);

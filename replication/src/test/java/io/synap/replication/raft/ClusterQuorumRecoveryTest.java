@@ -143,18 +143,26 @@ final class ClusterQuorumRecoveryTest {
     @Test
     void recoveryWithLostMemberListRequiresOperatorToNameTheDownMembers() throws IOException {
         Path survivor = survivor("a");
-        Files.write(RaftNode.folder(survivor, id(survivor)).resolve(RaftNode.CONFIGURATION_FILE), new byte[0]);
+        Files.write(
+                RaftNode.raftStorageDirectory(survivor, id(survivor)).resolve(RaftNode.CONFIGURATION_FILE),
+                new byte[0]);
 
         try (ClusterQuorumRecovery recovery = recovery(files, survivor)) {
-            assertThatThrownBy(() -> recovery.plan(null, List.of())).hasMessageContaining("--assume-down");
-            assertThat(recovery.plan(null, List.of("b", "c")).tail().index()).isEqualTo(4);
+            assertThatThrownBy(() -> recovery.verifyMembersDownAndPlan(null, List.of()))
+                    .hasMessageContaining("--assume-down");
+            assertThat(recovery.verifyMembersDownAndPlan(null, List.of("b", "c"))
+                            .tail()
+                            .index())
+                    .isEqualTo(4);
         }
     }
 
     @Test
     void backupIsMarkedIncompleteIfRaftLogLacksAcknowledgedEntry() throws IOException {
         Path survivor = survivor("a");
-        RaftWatermark.store(RaftNode.folder(survivor, id(survivor)), new RaftWatermark.State(5, Long.MAX_VALUE, 0, 0));
+        RaftWatermark.store(
+                RaftNode.raftStorageDirectory(survivor, id(survivor)),
+                new RaftWatermark.State(5, Long.MAX_VALUE, 0, 0));
 
         BackupReport report = BackupCreator.create(survivor, files, folder.resolve("backup"));
 
@@ -183,10 +191,10 @@ final class ClusterQuorumRecoveryTest {
         Path survivor = survivor("a");
         MatchIndexes matchIndexes = new MatchIndexes();
         matchIndexes.acknowledge("b", 11);
-        matchIndexes.write(files, RaftNode.folder(survivor, id(survivor)));
+        matchIndexes.write(files, RaftNode.raftStorageDirectory(survivor, id(survivor)));
 
         try (ClusterQuorumRecovery recovery = recovery(files, survivor)) {
-            ClusterQuorumRecovery.Plan plan = recovery.plan(null, List.of("b", "c"));
+            ClusterQuorumRecovery.Plan plan = recovery.verifyMembersDownAndPlan(null, List.of("b", "c"));
 
             assertThat(plan.tail()).isEqualTo(new RaftLogTail.Summary(1, 4, 2, 3_000, ""));
             assertThat(plan.missingEntries()).isEqualTo(7);
@@ -242,7 +250,8 @@ final class ClusterQuorumRecoveryTest {
         recover(files, second);
 
         try (ClusterQuorumRecovery again = recovery(files, first)) {
-            assertThatThrownBy(() -> again.plan(null, List.of())).hasMessageContaining("was recovered already");
+            assertThatThrownBy(() -> again.verifyMembersDownAndPlan(null, List.of()))
+                    .hasMessageContaining("was recovered already");
         }
         assertThatThrownBy(() -> FormerMemberFence.ensureOnlyRecovery(id(second), Map.of("a", id(first))))
                 .hasMessageContaining("a is its member");

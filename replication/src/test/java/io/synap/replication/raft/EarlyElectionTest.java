@@ -90,15 +90,15 @@ final class EarlyElectionTest {
         AtomicInteger checks = new AtomicInteger();
         first.election.enableWhen(() -> checks.incrementAndGet() < 0);
         breakStream(last);
-        awaitTrue(() -> last.election.suspicion().getSuspects());
+        awaitTrue(() -> last.election.ownSuspicion().getSuspects());
         breakStream(first);
         assertNoElectionDuring(checks);
 
         first.election.enableWhen(() -> true);
 
         assertElected(first);
-        assertThat(first.election.lease().remainingNanos(2)).isEqualTo(FormerLeaderLease.WAIT_NANOS);
-        assertThat(last.election.lease().remainingNanos(3))
+        assertThat(first.election.formerLeaderLease().remainingNanos(2)).isEqualTo(FormerLeaderLease.WAIT_NANOS);
+        assertThat(last.election.formerLeaderLease().remainingNanos(3))
                 .as("a rival that wins")
                 .isEqualTo(FormerLeaderLease.WAIT_NANOS);
     }
@@ -123,14 +123,14 @@ final class EarlyElectionTest {
         });
 
         assertElected(last);
-        assertThat(last.election.lease().remainingNanos(2)).isZero();
+        assertThat(last.election.formerLeaderLease().remainingNanos(2)).isZero();
     }
 
     @Test
     void oneFollowerLosingItsConnectionToTheLeaderDoesNotStartAnElection() throws Exception {
         last.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
         breakStream(first);
-        awaitTrue(() -> first.election.suspicion().getSuspects());
+        awaitTrue(() -> first.election.ownSuspicion().getSuspects());
 
         assertNoElectionDuring(last.asked);
         RequestVoteRequestProto preVote =
@@ -149,13 +149,13 @@ final class EarlyElectionTest {
         var reply = first.guarded.appendEntriesAsync(first.append(LEADER, 1, FIRST, ENTRY));
         awaitTrue(() -> {
             first.nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
-            return first.election.suspicion().getSuspects();
+            return first.election.ownSuspicion().getSuspects();
         });
 
         first.disk.complete(null);
         reply.get();
 
-        assertThat(first.election.suspicion().getSuspects()).isFalse();
+        assertThat(first.election.ownSuspicion().getSuspects()).isFalse();
     }
 
     @Test
@@ -177,7 +177,7 @@ final class EarlyElectionTest {
                 .build());
 
         assertElected(last);
-        assertThat(last.election.lease().remainingNanos(2)).isZero();
-        assertThat(last.election.lease().remainingNanos(3)).isEqualTo(FormerLeaderLease.WAIT_NANOS);
+        assertThat(last.election.formerLeaderLease().remainingNanos(2)).isZero();
+        assertThat(last.election.formerLeaderLease().remainingNanos(3)).isEqualTo(FormerLeaderLease.WAIT_NANOS);
     }
 }

@@ -59,12 +59,13 @@ final class ElectionRulesTest {
 
     @Test
     void followerStartsAnElectionOnlyIfAMajorityConsidersTheCurrentLeaderDead() {
-        assertThat(EarlyElection.isCandidate("a", SUSPECTS, Map.of(), 2)).isFalse();
-        assertThat(EarlyElection.isCandidate("a", SUSPECTS, Map.of("b", SUSPECTS), 5))
+        assertThat(EarlyElection.shouldStartElection("a", SUSPECTS, Map.of(), 2))
+                .isFalse();
+        assertThat(EarlyElection.shouldStartElection("a", SUSPECTS, Map.of("b", SUSPECTS), 5))
                 .isFalse();
         for (long term = 1; term <= 3; term++) {
             LeaderSuspicion third = SUSPECTS.toBuilder().setTerm(term).build();
-            assertThat(EarlyElection.isCandidate("a", SUSPECTS, Map.of("b", SUSPECTS, "c", third), 5))
+            assertThat(EarlyElection.shouldStartElection("a", SUSPECTS, Map.of("b", SUSPECTS, "c", third), 5))
                     .isEqualTo(term == 2);
         }
     }

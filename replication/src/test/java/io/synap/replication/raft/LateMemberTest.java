@@ -52,7 +52,7 @@ final class LateMemberTest extends NoOpRoleListener {
                 this,
                 new MemberStateMachine(files, folder, true, null));
         member.guard.setListeners(monitor);
-        monitor.ensureNotRolledBack(0);
+        monitor.runStartupSafetyChecks(0);
         late = new ScriptedFollower(lateFolder, false, member.id, members.reversed());
     }
 
@@ -124,7 +124,7 @@ final class LateMemberTest extends NoOpRoleListener {
 
     @Test
     void raftClientIsCachedUntilRpcFailsOrMembershipChanges() throws IOException {
-        assertThat(group.clusterIds("a")).containsOnlyKeys("c");
+        assertThat(group.fetchClusterIds("a")).containsOnlyKeys("c");
         RaftClient first = call(client -> client);
         assertThat(call(client -> client)).isSameAs(first);
 
@@ -135,7 +135,7 @@ final class LateMemberTest extends NoOpRoleListener {
         RaftClient second = call(client -> client);
         assertThat(second).isNotSameAs(first);
 
-        group.setMembers(RaftGroupClient.peers(group.otherMembers("b")));
+        group.setMembers(RaftGroupClient.toRaftPeers(group.otherMembers("b")));
         assertThat(call(client -> client)).isNotSameAs(second);
     }
 

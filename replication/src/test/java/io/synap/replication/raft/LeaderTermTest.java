@@ -78,10 +78,10 @@ final class LeaderTermTest {
     }
 
     private void handOverToNext(InProcessRaftMember leader) throws Exception {
-        assertThat(leader.log.prepareTransfer(TimeUnit.SECONDS.toMillis(WAIT_SECONDS)))
+        assertThat(leader.log.commitAllAndStopLeading(TimeUnit.SECONDS.toMillis(WAIT_SECONDS)))
                 .isTrue();
         awaitTrue(() -> isHandedOver(leader));
-        leader.log.becomeFollower();
+        leader.log.completeTransferAsFollower();
     }
 
     @Test

@@ -33,7 +33,7 @@ final class MemberStatusTest {
                 capabilities,
                 OptionalLong.empty(),
                 false);
-        String text = LegacyRpcCodec.printResponse(MemberResponse.newBuilder()
+        String text = LegacyRpcCodec.encodeResponse(MemberResponse.newBuilder()
                 .setStatus(MembershipRpcCodec.toProto(memberStatus))
                 .build());
         assertThat(parse(text)).isEqualTo(memberStatus);

@@ -74,7 +74,7 @@ final class RaftLogAppenderTest {
         parameters.put(RaftTransport.GUARD, new RaftTermGuard(_ -> {}), RaftTermGuard.class);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(self.id())
-                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.peers(members)))
+                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.toRaftPeers(members)))
                 .setStateMachine(new BaseStateMachine())
                 .setParameters(parameters)
                 .setProperties(properties)

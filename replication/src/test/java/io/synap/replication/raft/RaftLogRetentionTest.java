@@ -63,7 +63,7 @@ final class RaftLogRetentionTest {
     @Test
     void raftLogIsRetainedForAGracePeriodAfterServingFullSyncToAJoiningMember() throws IOException {
         try (TestNode leader = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1)) {
-            WalRetentionHolds holds = leader.log().holds();
+            WalRetentionHolds holds = leader.log().retentionHolds();
             assertThat(holds.wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE)).isFalse();
             holds.hold("joiner", 1);
             holds.release("joiner");

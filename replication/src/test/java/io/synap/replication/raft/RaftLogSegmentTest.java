@@ -105,7 +105,7 @@ final class RaftLogSegmentTest {
     @Test
     void repairKeepsIntactSegmentWithLargeEntriesReadable() throws IOException {
         long size = Files.size(file);
-        RaftLogSegment.repair(folder, -1);
+        RaftLogSegment.repairOpenSegments(folder, -1);
         assertThat(Files.size(file)).isEqualTo(size);
         assertThat(read()).isEqualTo(ENTRIES);
     }
@@ -115,7 +115,7 @@ final class RaftLogSegmentTest {
     void repairTruncatesPartiallyWrittenEntry(int written) throws IOException {
         int last = ends.get(ENTRIES - 2);
         damage(last + written, ends.getLast(), 0);
-        RaftLogSegment.repair(folder, -1);
+        RaftLogSegment.repairOpenSegments(folder, -1);
         assertThat(Files.size(file)).isEqualTo(last);
         assertThat(read()).isEqualTo(ENTRIES - 1);
     }
@@ -124,14 +124,14 @@ final class RaftLogSegmentTest {
     void repairDropsTheLastEntryIfItsFirstBytesNeverReachedDisk() throws IOException {
         int last = ends.get(ENTRIES - 2);
         damage(last, last + 8_192, 0);
-        RaftLogSegment.repair(folder, -1);
+        RaftLogSegment.repairOpenSegments(folder, -1);
         assertThat(read()).isEqualTo(ENTRIES - 1);
     }
 
     @Test
     void repairFailsOnCorruptEntryInsteadOfTruncating() throws IOException {
         damage(ends.getFirst() + 10_000, ends.getFirst() + 10_001, 99);
-        assertThatThrownBy(() -> RaftLogSegment.repair(folder, -1))
+        assertThatThrownBy(() -> RaftLogSegment.repairOpenSegments(folder, -1))
                 .isInstanceOf(CorruptDataException.class)
                 .hasMessageContaining("log_inprogress_0 at byte " + ends.getFirst());
     }
@@ -145,7 +145,8 @@ final class RaftLogSegmentTest {
         bytes[ends.getFirst() + at] ^= 0x10;
         Files.write(file, bytes);
 
-        assertThatThrownBy(() -> RaftLogSegment.repair(folder, -1)).isInstanceOf(CorruptDataException.class);
+        assertThatThrownBy(() -> RaftLogSegment.repairOpenSegments(folder, -1))
+                .isInstanceOf(CorruptDataException.class);
     }
 
     @Test
@@ -162,17 +163,17 @@ final class RaftLogSegmentTest {
     @Test
     void tornEntryIsTruncatedOnlyIfNotYetApplied() throws IOException {
         damage(ends.getFirst() + 10_000, ends.getFirst() + 14_096, 0);
-        assertThatThrownBy(() -> RaftLogSegment.repair(folder, 1)).isInstanceOf(CorruptDataException.class);
-        RaftLogSegment.repair(folder, 0);
+        assertThatThrownBy(() -> RaftLogSegment.repairOpenSegments(folder, 1)).isInstanceOf(CorruptDataException.class);
+        RaftLogSegment.repairOpenSegments(folder, 0);
         assertThat(read()).isEqualTo(1);
     }
 
     @Test
     void repairDeletesLogThatEndsBeforeAppliedIndex() throws IOException {
-        assertThat(RaftLogSegment.repair(folder, -1)).isEqualTo(ENTRIES - 1);
-        RaftLogSegment.repair(folder, ENTRIES - 1);
+        assertThat(RaftLogSegment.repairOpenSegments(folder, -1)).isEqualTo(ENTRIES - 1);
+        RaftLogSegment.repairOpenSegments(folder, ENTRIES - 1);
         assertThat(read()).isEqualTo(ENTRIES);
-        assertThat(RaftLogSegment.repair(folder, ENTRIES)).isEqualTo(ENTRIES);
+        assertThat(RaftLogSegment.repairOpenSegments(folder, ENTRIES)).isEqualTo(ENTRIES);
         assertThat(file).doesNotExist();
     }
 
@@ -181,7 +182,7 @@ final class RaftLogSegmentTest {
     void repairWritesIntactEntriesAgainInCaseTheirEarlierFsyncFailed() throws IOException {
         byte[] before = Files.readAllBytes(file);
         Files.setLastModifiedTime(file, FileTime.fromMillis(0));
-        assertThat(RaftLogSegment.repair(folder, -1)).isEqualTo(ENTRIES - 1);
+        assertThat(RaftLogSegment.repairOpenSegments(folder, -1)).isEqualTo(ENTRIES - 1);
         assertThat(Files.getLastModifiedTime(file).toMillis()).isPositive();
         assertThat(Files.readAllBytes(file)).isEqualTo(before);
     }

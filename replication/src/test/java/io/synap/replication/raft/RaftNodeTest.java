@@ -51,7 +51,7 @@ final class RaftNodeTest {
         List<ClusterMember> members =
                 List.of(new ClusterMember("a", "127.0.0.1:1"), new ClusterMember("b", "127.0.0.1:2"));
 
-        assertThat(RaftGroupClient.peers(members))
+        assertThat(RaftGroupClient.toRaftPeers(members))
                 .extracting(RaftPeer::getPriority)
                 .containsExactly(0, 0);
     }

@@ -129,7 +129,7 @@ final class RaftPeerReconnectorTest {
         parameters.put(RaftTransport.GUARD, new RaftTermGuard(_ -> {}), RaftTermGuard.class);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(self.id())
-                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.peers(members)))
+                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.toRaftPeers(members)))
                 .setStateMachine(new BaseStateMachine())
                 .setParameters(parameters)
                 .setProperties(properties)

@@ -131,7 +131,7 @@ final class RaftSimulation implements AutoCloseable {
                 }
             }
             case 6, 7 -> {
-                var _ = member.log().step();
+                var _ = member.log().proposeNextEntry();
             }
             case 8 -> {
                 boolean needed = members.stream().noneMatch(each -> each.leads && each != cutOff);

@@ -59,7 +59,7 @@ class RaftSimulationTest {
     /** Flips a bit of a stored value and returns its shard, or an empty set if there is no value. */
     private static Set<Integer> flipBit(StorageEngine engine) {
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            long entry = engine.shard(shard).scanner().random(1, 0);
+            long entry = engine.shard(shard).scanner().randomEntry(1, 0);
             if (entry != 0 && !KeyValueEntry.isLarge(entry) && KeyValueEntry.valueLength(entry) > 0) {
                 RawMemory.putByte(
                         KeyValueEntry.value(entry), (byte) (RawMemory.getByte(KeyValueEntry.value(entry)) ^ 1));

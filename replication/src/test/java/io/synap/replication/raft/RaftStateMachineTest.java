@@ -124,7 +124,7 @@ final class RaftStateMachineTest {
         write(1, LARGE_BYTES);
         apply();
         assertThat(state.checkpoint()).isEqualTo(1);
-        while (!log.isBetweenRecords()) {
+        while (!log.isAtRecordBoundary()) {
             apply();
         }
         assertThat(state.checkpoint()).isEqualTo(index).isGreaterThan(2);

@@ -59,7 +59,8 @@ final class RaftStorageCheckTest {
 
     private static Path originalFolder() throws IOException {
         Path directory = original.resolve("a");
-        return RaftNode.folder(directory, Objects.requireNonNull(RaftNode.clusterIdOf(new DiskFileStore(), directory)));
+        return RaftNode.raftStorageDirectory(
+                directory, Objects.requireNonNull(RaftNode.clusterIdOf(new DiskFileStore(), directory)));
     }
 
     @BeforeEach

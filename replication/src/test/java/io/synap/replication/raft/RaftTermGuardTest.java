@@ -65,7 +65,8 @@ final class RaftTermGuardTest {
         var _ = receive(() -> guarded.appendEntriesAsync(member.append(RIVAL, 2, UNKNOWN_ENTRY))
                 .get());
 
-        assertThatThrownBy(() -> guard.ensureElected(member.info())).hasMessageContaining("still running in term 2");
+        assertThatThrownBy(() -> guard.awaitRpcAndVerifyElected(member.info()))
+                .hasMessageContaining("still running in term 2");
 
         assertThat(restart).isNotDone();
         electionEnds.complete(true);
@@ -79,7 +80,7 @@ final class RaftTermGuardTest {
         // The RPC cannot end before the check waits for it.
         synchronized (guard) {
             electionEnds.complete(true);
-            guard.ensureElected(member.info());
+            guard.awaitRpcAndVerifyElected(member.info());
         }
 
         assertThat(vote.get()).isNotNull();

@@ -85,7 +85,7 @@ final class ScriptedFollower extends BaseStateMachine {
                 parameters, (services, _) -> services.intercept(new AppendStreamInterceptor(election::onStreamClosed)));
         ratis = RaftServer.newBuilder()
                 .setServerId(members.getFirst().id())
-                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.peers(members)))
+                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.toRaftPeers(members)))
                 .setStateMachine(this)
                 .setParameters(parameters)
                 .setProperties(properties)
@@ -163,7 +163,7 @@ final class ScriptedFollower extends BaseStateMachine {
             return response.setMatchIndexes(matchIndexes.toProto()).build();
         }
         asked.incrementAndGet();
-        return response.setSuspicion(election.suspicion()).build();
+        return response.setSuspicion(election.ownSuspicion()).build();
     }
 
     /** Stops both in parallel, because Ratis needs a second to close. */

@@ -286,12 +286,12 @@ final class SimulatedMember {
     // --- Clients ---
 
     void write(Operation operation) {
-        long target = encoded.ensure(OperationCodec.encodedLengthMax(operation), 0);
+        long target = encoded.ensureCapacity(OperationCodec.encodedLengthMax(operation), 0);
         int length = OperationCodec.encode(operation, target);
         if (serves == 0 || !isUp() || !log().hasCapacity(length + 100L)) {
             return;
         }
-        int index = HashSlots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target));
+        int index = HashSlots.shardOf(EncodedOperation.keyAddress(target), EncodedOperation.keyLength(target));
         Shard shard = engine().shard(index);
         shard.lock();
         try {

@@ -83,7 +83,7 @@ class HistoryFullSyncTest {
     /** Lets the node delete all files and log segments that nothing holds. */
     private static void reclaim(TestNode node) {
         for (int i = 0; i < 2; i++) {
-            var taken = node.persistence().snapshots().snapshotNow();
+            var taken = node.persistence().snapshots().requestSnapshot();
             node.persistence().snapshots().step();
             assertThat(taken).isCompleted();
         }
@@ -128,7 +128,7 @@ class HistoryFullSyncTest {
     @Test
     void fullSyncSucceedsIfWalIsTrimmedWhileStreamSegmentFilesAreTransferred() {
         List<HistoryFileId> runs = seal(8);
-        pair.primary.log().holds().setBytesMax(1);
+        pair.primary.log().retentionHolds().setBytesMax(1);
         pair.rate = 1 << 20;
 
         for (int copied = 1; copied < runs.size() - 1; copied++) {
@@ -221,7 +221,7 @@ class HistoryFullSyncTest {
 
         awaitCopyWith(runs);
         assertThat(received()).hasSameSizeAs(runs);
-        assertThat(source().unavailable()).hasSize(2);
+        assertThat(source().missingOrDamagedFiles()).hasSize(2);
         assertThat(pair.replicas.failedFullSyncs()).isZero();
     }
 

@@ -87,7 +87,7 @@ final class HistoryWorkload {
 
     /** No file is damaged and none is repaired, so recovery and full sync alone must supply every run of the state. */
     static void checkComplete(SimulatedServer server) {
-        assertThat(server.persistence().historyFiles().unavailable())
+        assertThat(server.persistence().historyFiles().missingOrDamagedFiles())
                 .as("the missing history files of %s", server.name)
                 .isEmpty();
     }
@@ -98,7 +98,7 @@ final class HistoryWorkload {
         for (SimulatedServer each : servers) {
             DiskHistoryFileStore store = each.persistence().historyFiles();
             for (int i = 0; i < 2; i++) {
-                var taken = each.persistence().snapshots().snapshotNow();
+                var taken = each.persistence().snapshots().requestSnapshot();
                 while (!taken.isDone() || store.step()) {
                     each.persistence().snapshots().step();
                 }

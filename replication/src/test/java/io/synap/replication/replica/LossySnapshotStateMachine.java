@@ -36,8 +36,8 @@ record LossySnapshotStateMachine(StateMachine state) implements StateMachine {
     }
 
     @Override
-    public void restoreEnd(int shard, long sequence, long time) {
-        state.restoreEnd(shard, sequence, time);
+    public void completeRestore(int shard, long sequence, long time) {
+        state.completeRestore(shard, sequence, time);
     }
 
     private record Image(ShardImage image) implements ShardImage {

@@ -79,7 +79,7 @@ class PrimaryReplicaTest {
     @Test
     void lagAndSentOperationsAreCorrectAcrossSequenceOverflow() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(3)) {
-            pair.primary.execute(1, new ShardControlOperation.Load(EpochSequenceNumbers.SKIPPED - 3));
+            pair.primary.execute(1, new ShardControlOperation.LoadMigrationChunks(EpochSequenceNumbers.SKIPPED - 3));
             pair.runUntil(() -> pair.shown && pair.isSame());
             pair.runUntil(() -> pair.replicas.status().getFirst().synced().equals(ReplicationLag.NONE));
             long sent = pair.replicas.sentOperations();
@@ -229,7 +229,7 @@ class PrimaryReplicaTest {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
             pair.cut();
-            long segment = pair.primary.log().storedEnd().segment();
+            long segment = pair.primary.log().writtenFilePosition().segment();
             for (int i = 0; i < 100; i++) {
                 pair.primary.set(1, "key" + i, new byte[500]);
             }
@@ -326,8 +326,12 @@ class PrimaryReplicaTest {
     void fullSyncWithCorruptSnapshotSucceedsOnSecondAttemptWithFreshSnapshot() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(17)) {
             pair.primary.set(1, "first", new byte[5_000]);
-            Path snapshot =
-                    pair.primary.persistence().snapshots().snapshotNow().join().path(TestNode.DIRECTORY);
+            Path snapshot = pair.primary
+                    .persistence()
+                    .snapshots()
+                    .requestSnapshot()
+                    .join()
+                    .path(TestNode.DIRECTORY);
             pair.primaryFiles.flip(snapshot, pair.primaryFiles.content(snapshot).length * 4L);
 
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -340,8 +344,12 @@ class PrimaryReplicaTest {
     void fullSyncSucceedsEvenIfTheExistingSnapshotOnThePrimaryIsTruncated() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(17)) {
             pair.primary.set(1, "first", new byte[5_000]);
-            Path snapshot =
-                    pair.primary.persistence().snapshots().snapshotNow().join().path(TestNode.DIRECTORY);
+            Path snapshot = pair.primary
+                    .persistence()
+                    .snapshots()
+                    .requestSnapshot()
+                    .join()
+                    .path(TestNode.DIRECTORY);
             try (var file = pair.primaryFiles.open(snapshot)) {
                 file.setSize(file.size() / 2);
             }
@@ -361,7 +369,7 @@ class PrimaryReplicaTest {
                 pair.primary.set(1, "key" + i, new byte[500]);
             }
             assertThat(pair.primary.awaitSynced(pair.primary.log().appended())).isTrue();
-            WalPosition end = pair.primary.log().storedEnd();
+            WalPosition end = pair.primary.log().writtenFilePosition();
             if (missing) {
                 pair.primaryFiles.delete(WalSegmentNames.path(TestNode.DIRECTORY, end.segment() - 1));
             } else {
@@ -384,7 +392,7 @@ class PrimaryReplicaTest {
             pair.cut();
             assertThat(pair.primary.awaitSynced(pair.primary.set(1, "damaged", new byte[500])))
                     .isTrue();
-            WalPosition end = pair.primary.log().storedEnd();
+            WalPosition end = pair.primary.log().writtenFilePosition();
             pair.primaryFiles.flip(WalSegmentNames.path(TestNode.DIRECTORY, end.segment()), (end.offset() - 300) * 8);
 
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -414,10 +422,10 @@ class PrimaryReplicaTest {
                     .sequences();
 
             writeSnapshots(pair);
-            assertThat(pair.primary.log().oldest().isWithin(needed)).isTrue();
+            assertThat(pair.primary.log().oldestSequences().isWithin(needed)).isTrue();
             assertThat(pair.replicas.status().getFirst().applied().operations()).isGreaterThan(100);
 
-            pair.primary.log().holds().setBytesMax(1_000);
+            pair.primary.log().retentionHolds().setBytesMax(1_000);
             writeSnapshots(pair);
             pair.runUntil(() -> pair.follower.status().problem().contains("replication.log_bytes_max"));
 
@@ -432,7 +440,7 @@ class PrimaryReplicaTest {
             for (int i = 0; i < 100; i++) {
                 pair.primary.set(1, "key", new byte[2_000]);
             }
-            var _ = pair.primary.persistence().snapshots().snapshotNow().join();
+            var _ = pair.primary.persistence().snapshots().requestSnapshot().join();
         }
     }
 

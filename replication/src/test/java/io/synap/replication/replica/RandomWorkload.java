@@ -88,7 +88,7 @@ public final class RandomWorkload {
             case 0 ->
                 new QueueOperation.Configure(
                         queue,
-                        QueueOperation.Mode.EITHER,
+                        QueueOperation.ConfigureMode.EITHER,
                         Map.of(QueueSetting.LEASE_MILLIS, 100L + random.nextInt(2_000)));
             case 1, 2 -> new QueueOperation.Receive(queue, CONSUMER, 1 + random.nextInt(3), 0, false);
             case 3 -> new QueueOperation.Ack(queue, receipts());
@@ -162,7 +162,7 @@ public final class RandomWorkload {
                         group, TopicOperation.Source.TOPIC, name("topic"), 3, TopicOperation.Strategy.of(0), 1_000);
             case 2 -> new TopicOperation.Leave(group, member);
             case 3 -> new TopicOperation.Heartbeat(group, member);
-            default -> new TopicOperation.Join(group, member, 1_000, TopicOperation.Join.NO_RELEASE);
+            default -> new TopicOperation.Join(group, member, 1_000, TopicOperation.Join.NON_COOPERATIVE);
         };
     }
 }

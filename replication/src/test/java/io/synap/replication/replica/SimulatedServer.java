@@ -269,7 +269,7 @@ final class SimulatedServer {
 
     /** As {@link #damage}, until the server stops. */
     void misread() throws IOException {
-        WalPosition end = persistence().log().storedEnd();
+        WalPosition end = persistence().log().writtenFilePosition();
         // Nothing after the end of the log, because that is still written.
         Map<Path, Long> sizes = Map.of(
                 WalSegmentNames.path(DIRECTORY, end.segment()),
@@ -377,7 +377,7 @@ final class SimulatedServer {
                         new ReplicationSecret(""),
                         () -> 0,
                         () -> role != Role.PRIMARY,
-                        () -> follower == null ? name : follower.path(),
+                        () -> follower == null ? name : follower.replicationChain(),
                         () -> new ClientPorts(1, 2),
                         () -> 1,
                         () -> {}),
@@ -397,13 +397,13 @@ final class SimulatedServer {
         if (!persistence().log().hasCapacity(bytes + 100L)) {
             return null;
         }
-        long target = encoded.ensure(bytes, 0);
+        long target = encoded.ensureCapacity(bytes, 0);
         record.begin(now());
         Shard last = null;
         for (Operation each : operations) {
             int length = OperationCodec.encode(each, target);
-            Shard shard =
-                    engine().shard(HashSlots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target)));
+            Shard shard = engine().shard(
+                            HashSlots.shardOf(EncodedOperation.keyAddress(target), EncodedOperation.keyLength(target)));
             if (apply(shard, target)) {
                 record.add(shard.index(), shard.sequence(), target, length);
                 last = shard;
@@ -431,10 +431,10 @@ final class SimulatedServer {
             Shard shard = engine().shard(index);
             if (shard.nextDeadline() <= now() && persistence().log().hasCapacity(100)) {
                 long target = encoded.address();
-                int length = OperationCodec.encode(new ShardControlOperation.Advance(ADVANCED_MAX), target);
+                int length = OperationCodec.encode(new ShardControlOperation.ExpireDueItems(ADVANCED_MAX), target);
                 if (apply(shard, target)) {
                     long done = world.bug == PlantedBug.ADVANCE_WITH_ANOTHER_LIMIT ? 1 : ADVANCED_MAX;
-                    length = OperationCodec.encode(new ShardControlOperation.Advance(done), target);
+                    length = OperationCodec.encode(new ShardControlOperation.ExpireDueItems(done), target);
                     var _ = persistence().log().append(index, shard.sequence(), shard.time(), target, length);
                 }
             }

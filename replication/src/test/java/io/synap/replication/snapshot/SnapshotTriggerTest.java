@@ -63,7 +63,7 @@ final class SnapshotTriggerTest {
                 return committed;
             });
             write(node, 300);
-            CompletableFuture<SnapshotInfo> taken = snapshots.snapshotNow();
+            CompletableFuture<SnapshotInfo> taken = snapshots.requestSnapshot();
             try {
                 awaitTrue(() -> checks.get() > 0);
                 assertThatThrownBy(() -> taken.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
@@ -86,7 +86,7 @@ final class SnapshotTriggerTest {
                 return true;
             });
 
-            snapshots.snapshotNow().join();
+            snapshots.requestSnapshot().join();
 
             assertThat(node.log().synced()).isGreaterThanOrEqualTo(agreed.get()).isPositive();
         }
@@ -113,8 +113,8 @@ final class SnapshotTriggerTest {
     /** Waits until the snapshotter has checked whether a snapshot is due, and has taken it. */
     private static void awaitALook(Snapshotter snapshots) {
         // One check may have started before this call, and the result of the next one is complete before the third.
-        long enough = snapshots.polls() + 3;
-        awaitChecking(snapshots, () -> snapshots.polls() >= enough);
+        long enough = snapshots.dueCheckCount() + 3;
+        awaitChecking(snapshots, () -> snapshots.dueCheckCount() >= enough);
     }
 
     /** By itself, the snapshotter checks only once per second whether a snapshot is due. */
@@ -131,12 +131,12 @@ final class SnapshotTriggerTest {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
             write(node, LOG_BYTES);
-            awaitChecking(snapshots, () -> snapshots.failures() == 1);
+            awaitChecking(snapshots, () -> snapshots.failedCount() == 1);
             assertThat(snapshots.lastFailure()).hasMessageContaining("No space left");
             files.fillUpFor(path -> false);
             write(node, LOG_BYTES);
             awaitChecking(snapshots, () -> snapshots.completedCount() == 1);
-            assertThat(snapshots.failures()).isEqualTo(1);
+            assertThat(snapshots.failedCount()).isEqualTo(1);
             assertThat(snapshots.lastFailure()).isNull();
             assertThat(node.log().failed()).isFalse();
         }
@@ -148,11 +148,11 @@ final class SnapshotTriggerTest {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
             for (int failures = 1; failures <= 3; failures++) {
-                assertThatThrownBy(() -> snapshots.snapshotNow().join()).hasMessageContaining("No space left");
+                assertThatThrownBy(() -> snapshots.requestSnapshot().join()).hasMessageContaining("No space left");
                 assertThat(snapshots.isFailing()).isEqualTo(failures > 1);
             }
             files.fillUpFor(path -> false);
-            snapshots.snapshotNow().join();
+            snapshots.requestSnapshot().join();
             assertThat(snapshots.isFailing()).isFalse();
         }
     }
@@ -163,7 +163,7 @@ final class SnapshotTriggerTest {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.endsWith("MANIFEST.writing"));
-            assertThatThrownBy(() -> snapshots.snapshotNow().join()).hasMessageContaining("No space left");
+            assertThatThrownBy(() -> snapshots.requestSnapshot().join()).hasMessageContaining("No space left");
             assertThat(SnapshotFiles.list(files, TestNode.DIRECTORY)).isEmpty();
             files.fillUpFor(path -> false);
             // The new manifest is in place, but it is unknown whether it is on the disk.
@@ -171,11 +171,11 @@ final class SnapshotTriggerTest {
             files.failSyncs(path -> path.equals(TestNode.DIRECTORY)
                     && Thread.currentThread().getName().equals("synap-snapshot")
                     && ++syncs[0] == 2);
-            assertThatThrownBy(() -> snapshots.snapshotNow().join()).hasMessageContaining("simulated");
+            assertThatThrownBy(() -> snapshots.requestSnapshot().join()).hasMessageContaining("simulated");
             assertThat(SnapshotFiles.list(files, TestNode.DIRECTORY)).hasSize(1);
             files.failSyncs(path -> false);
-            snapshots.snapshotNow().join();
-            snapshots.snapshotNow().join();
+            snapshots.requestSnapshot().join();
+            snapshots.requestSnapshot().join();
             assertThat(SnapshotFiles.list(files, TestNode.DIRECTORY)).hasSize(2);
         }
     }
@@ -201,7 +201,7 @@ final class SnapshotTriggerTest {
             Snapshotter snapshots = node.persistence().snapshots();
             node.state().failImagesFor(new OutOfMemoryError("no native memory"));
             write(node, LOG_BYTES);
-            awaitChecking(snapshots, () -> snapshots.failures() == 1);
+            awaitChecking(snapshots, () -> snapshots.failedCount() == 1);
             assertThat(snapshots.lastFailure()).hasMessage("no native memory");
             awaitTrue(() -> noneBeingWritten());
         }

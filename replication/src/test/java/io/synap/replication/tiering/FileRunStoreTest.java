@@ -77,7 +77,7 @@ class FileRunStoreTest {
                 var _ = store.step();
                 assertThat(read(store, RUN, 0, 100)).isEqualTo(Arrays.copyOf(CONTENT, 100));
             }
-            store.addErased(
+            store.addCopyWithErasedRanges(
                     REWRITTEN,
                     RUN,
                     CONTENT.length,
@@ -166,9 +166,9 @@ class FileRunStoreTest {
                 return repaired;
             });
             store.retain(RUN, CONTENT.length);
-            var first = store.load(List.of(new HistoryFileRange(RUN, 0, 100)));
-            var second = store.load(List.of(new HistoryFileRange(RUN, 5, 100)));
-            assertThat(store.unavailable()).containsExactly(RUN);
+            var first = store.loadAndPin(List.of(new HistoryFileRange(RUN, 0, 100)));
+            var second = store.loadAndPin(List.of(new HistoryFileRange(RUN, 5, 100)));
+            assertThat(store.missingOrDamagedFiles()).containsExactly(RUN);
 
             assertThatThrownBy(() -> receive(store, RUN, Arrays.copyOf(file, file.length - 1)))
                     .isInstanceOf(CorruptDataException.class);
@@ -179,7 +179,7 @@ class FileRunStoreTest {
             repaired.complete(null);
 
             assertThat(repairs).hasValue(1);
-            assertThat(store.unavailable()).isEmpty();
+            assertThat(store.missingOrDamagedFiles()).isEmpty();
             assertThat(read(store, RUN, 0, 105)).isEqualTo(Arrays.copyOf(CONTENT, 105));
             first.toCompletableFuture().join().close();
             second.toCompletableFuture().join().close();
@@ -238,7 +238,7 @@ class FileRunStoreTest {
 
     private static HistoryFileStore.Pin pin(
             DiskHistoryFileStore store, HistoryFileId fileId, int position, int length) {
-        return store.load(List.of(new HistoryFileRange(fileId, position, length)))
+        return store.loadAndPin(List.of(new HistoryFileRange(fileId, position, length)))
                 .toCompletableFuture()
                 .join();
     }
@@ -251,7 +251,8 @@ class FileRunStoreTest {
 
     private static byte[] read(DiskHistoryFileStore store, HistoryFileId fileId, int position, int length) {
         try (FileIoBuffer buffer = new FileIoBuffer(length + 1)) {
-            assertThat(store.read(fileId, position, length, buffer.address())).isTrue();
+            assertThat(store.readIfInMemory(fileId, position, length, buffer.address()))
+                    .isTrue();
             return RawMemory.toArray(buffer.address(), length);
         }
     }

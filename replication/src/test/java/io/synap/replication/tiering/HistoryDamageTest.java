@@ -69,7 +69,7 @@ class HistoryDamageTest {
 
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.idle(Duration.ofSeconds(65), Duration.ofSeconds(1));
-            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
+            assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(fileId);
             assertThatThrownBy(node::ids)
                     .hasCauseInstanceOf(IOException.class)
                     .hasMessageContaining(": history/" + fileId);
@@ -79,7 +79,7 @@ class HistoryDamageTest {
             files.rename(Path.of("/saved"), file);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
             node.idle(Duration.ofSeconds(65), Duration.ofSeconds(1));
-            assertThat(node.historyFiles.unavailable()).isEmpty();
+            assertThat(node.historyFiles.missingOrDamagedFiles()).isEmpty();
         }
         assertThat(doctor.examine(DIRECTORY).describe()).contains("2 files in", "Nothing to repair");
     }
@@ -111,8 +111,8 @@ class HistoryDamageTest {
             HistoryFileId fileId = Objects.requireNonNull(node.reseal());
             node.snapshot();
 
-            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
-            assertThat(node.historyFiles.load(List.of(new HistoryFileRange(fileId, 0, 1))))
+            assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(fileId);
+            assertThat(node.historyFiles.loadAndPin(List.of(new HistoryFileRange(fileId, 0, 1))))
                     .isCompletedExceptionally();
             node.trimTo(2 * RUN_EVENTS - 10);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 10);
@@ -127,7 +127,7 @@ class HistoryDamageTest {
             HistoryFileId fileId = Objects.requireNonNull(node.reseal());
             node.snapshot();
 
-            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
+            assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(fileId);
             assertThat(node.historyFiles.unwrittenBytes()).isZero();
         }
     }
@@ -156,7 +156,7 @@ class HistoryDamageTest {
             node.settle();
             other.settle();
 
-            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
+            assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(fileId);
             byte[] content = otherDisk.content(folder.path(fileId));
             try (IncomingHistoryFile fetched = node.historyFiles.beginReceiving(fileId)) {
                 fetched.write(content, 0, content.length);
@@ -178,7 +178,7 @@ class HistoryDamageTest {
             assertThat(Thread.interrupted()).isTrue();
 
             assertThat(failure).isInstanceOf(IOException.class);
-            assertThat(node.historyFiles.unavailable()).isEmpty();
+            assertThat(node.historyFiles.missingOrDamagedFiles()).isEmpty();
         }
     }
 

@@ -133,14 +133,14 @@ class HistoryDurabilityTest {
             HistoryFileId free = node.appendRun();
             HistoryFileId held = node.appendRun();
             HistoryFileId reserved = node.appendRun();
-            HistoryFileStore.Pin hold = node.historyFiles.hold(List.of(held));
-            node.historyFiles.reserve(reserved);
+            HistoryFileStore.Pin hold = node.historyFiles.preventDeletion(List.of(held));
+            node.historyFiles.retainWeakly(reserved);
             node.trimTo(1);
 
             node.snapshot();
             node.settle();
             assertThat(folder.list()).containsExactlyInAnyOrder(free, held, reserved);
-            try (HistoryFileStore.Pin _ = node.historyFiles.holdAll()) {
+            try (HistoryFileStore.Pin _ = node.historyFiles.preventAllDeletions()) {
                 node.snapshot();
                 node.settle();
                 assertThat(folder.list()).hasSize(3);
@@ -149,7 +149,7 @@ class HistoryDurabilityTest {
             assertThat(folder.list()).containsExactlyInAnyOrder(held, reserved);
 
             hold.close();
-            node.historyFiles.unreserve(reserved);
+            node.historyFiles.releaseWeakly(reserved);
             node.settle();
             assertThat(folder.list()).containsExactly(reserved);
             node.historyFiles.setOptions(new HistoryFileStoreOptions(0, Long.MAX_VALUE));
@@ -312,7 +312,7 @@ class HistoryDurabilityTest {
         node.snapshot();
 
         Path snapshot = newestSnapshot(node).path(DIRECTORY);
-        assertThat(node.persistence.snapshots().failures()).isZero();
+        assertThat(node.persistence.snapshots().failedCount()).isZero();
         for (long id : erased) {
             assertThat(filesWith(HistoryNode.marker(id))).doesNotContain(snapshot);
         }
@@ -395,8 +395,8 @@ class HistoryDurabilityTest {
                 node.appendRun();
                 node.syncLog();
                 assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
-                var snapshot = node.persistence.snapshots().snapshotNow();
-                awaitTrue(node.persistence.snapshots()::isRunning);
+                var snapshot = node.persistence.snapshots().requestSnapshot();
+                awaitTrue(node.persistence.snapshots()::isSnapshotInProgress);
                 assertThat(snapshot).isNotDone();
             }
             try (HistoryNode node = new HistoryNode(files, 2)) {

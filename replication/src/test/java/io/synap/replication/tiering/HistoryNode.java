@@ -137,7 +137,7 @@ final class HistoryNode implements AutoCloseable {
             return null;
         }
         apply(seal);
-        return seal.run();
+        return seal.fileId();
     }
 
     /** Null if no run has removed events. */
@@ -150,7 +150,7 @@ final class HistoryNode implements AutoCloseable {
             return null;
         }
         apply(reseal);
-        return reseal.run();
+        return reseal.fileId();
     }
 
     void trimTo(int length) throws IOException {
@@ -207,7 +207,7 @@ final class HistoryNode implements AutoCloseable {
     }
 
     void snapshot() throws IOException {
-        var _ = await(persistence.snapshots().snapshotNow());
+        var _ = await(persistence.snapshots().requestSnapshot());
     }
 
     BackupReport backup(Path target) throws IOException {
@@ -255,7 +255,7 @@ final class HistoryNode implements AutoCloseable {
             return cachedValue(room, offset);
         } catch (HistoryFileCacheMissException e) {
             try (HistoryFileStore.Pin _ =
-                    historyFiles.load(e.ranges()).toCompletableFuture().join()) {
+                    historyFiles.loadAndPin(e.ranges()).toCompletableFuture().join()) {
                 return cachedValue(room, offset);
             }
         }

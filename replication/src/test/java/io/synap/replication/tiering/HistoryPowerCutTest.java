@@ -72,7 +72,7 @@ class HistoryPowerCutTest {
             assertThat(recovered).isBetween(synced, states.size() - 1);
             states.subList(recovered + 1, states.size()).clear();
             synced = recovered;
-            assertThat(node.historyFiles.unavailable()).isEmpty();
+            assertThat(node.historyFiles.missingOrDamagedFiles()).isEmpty();
             assertThat(node.ids()).isEqualTo(states.getLast());
         }
 

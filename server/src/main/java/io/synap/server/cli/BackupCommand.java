@@ -109,11 +109,11 @@ final class BackupCommand implements Callable<Integer> {
 
     private int backUpFolder(Path folder) throws IOException {
         DataDirectoryChecks.refuseUnrelatedFolder(folder);
-        return print(BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly));
+        return reportSuccess(BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly));
     }
 
     /** Prints the result of a backup or a restore, and returns the exit code. */
-    static int print(BackupReport report) throws IOException {
+    static int reportSuccess(BackupReport report) throws IOException {
         System.out.println(ShardGroupScope.addTo(report).describe());
         report.warnings().forEach(warning -> System.err.println(BackupReport.WARNING + warning));
         return ServerExitCodes.OK;
@@ -217,11 +217,11 @@ final class BackupCommand implements Callable<Integer> {
             }
             return backUpFolder(backup);
         } finally {
-            deleteFolder(backup);
+            deleteFolderAndEmptyParent(backup);
         }
     }
 
-    private static void deleteFolder(Path folder) throws IOException {
+    private static void deleteFolderAndEmptyParent(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return;
         }

@@ -67,7 +67,7 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         try (StorageEngine engine = new StorageEngine(engineOptions);
                 ClusterQuorumRecovery recovery =
                         new ClusterQuorumRecovery(files, folder, engine, Clock.systemUTC(), random)) {
-            print(recovery.plan(config.tls().raftTls(), assumedDown));
+            print(recovery.verifyMembersDownAndPlan(config.tls().raftTls(), assumedDown));
             if (confirmed) {
                 recovery.recover(!appliedOnly);
             }

@@ -104,7 +104,10 @@ final class DemoCommand implements Callable<Integer> {
                     %2$s
 
                     ready (Ctrl-C stops the demo and deletes its data)
-                    """, cluster.follower().http(), failover, cluster.leader().http());
+                    """,
+                    cluster.followerOrOnlyMember().http(),
+                    failover,
+                    cluster.leader().http());
         }
 
         @Override

@@ -62,7 +62,7 @@ final class LocalClusterCommand implements Callable<Integer> {
 
     private record AdditionListener() implements LocalClusterSupervisor.Listener {
         @Override
-        public boolean awaitsLeader() {
+        public boolean requiresLeader() {
             return false;
         }
 

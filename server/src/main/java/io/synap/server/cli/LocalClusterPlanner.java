@@ -64,7 +64,7 @@ final class LocalClusterPlanner {
     /** Plans the initial members and all added nodes. The arguments are the ports of n1; 0 selects free ports. */
     List<MemberSpec> plan(int httpPort, int respPort) throws IOException {
         try {
-            return reserveCluster(httpPort, respPort);
+            return reservePortsAndPlanCluster(httpPort, respPort);
         } finally {
             releasePorts();
         }
@@ -73,7 +73,7 @@ final class LocalClusterPlanner {
     /** Plans additional nodes for the running cluster: three if the shard group does not exist yet, otherwise one. */
     List<MemberSpec> planAddition(String group, int httpPort, int respPort) throws IOException {
         try {
-            return reserveAddition(group, httpPort, respPort);
+            return reservePortsAndRegisterNodes(group, httpPort, respPort);
         } finally {
             releasePorts();
         }
@@ -85,7 +85,7 @@ final class LocalClusterPlanner {
         }
     }
 
-    private List<MemberSpec> reserveCluster(int httpPort, int respPort) throws IOException {
+    private List<MemberSpec> reservePortsAndPlanCluster(int httpPort, int respPort) throws IOException {
         List<Node> added = discoveryFiles.readAddedNodes();
         List<Integer> nodeNumbers = Stream.concat(
                         IntStream.rangeClosed(1, initialMemberCount).boxed(),
@@ -100,12 +100,12 @@ final class LocalClusterPlanner {
         SynapConfig config = loadConfig();
         if (!isFirstStart) {
             for (int port : raftPorts(config)) {
-                var _ = reserve(
+                var _ = reserveRequiredPort(
                         port, "it is a Raft port in " + configFile + ", so this cluster may be running already");
             }
         }
         for (Node node : added) {
-            var _ = reserve(
+            var _ = reserveRequiredPort(
                     node.raftPort(), "it is the Raft port of " + node.name() + ", which may be running already");
         }
         if (!added.isEmpty() && !config.grid().enabled()) {
@@ -128,7 +128,7 @@ final class LocalClusterPlanner {
         return members;
     }
 
-    private List<MemberSpec> reserveAddition(String group, int httpPort, int respPort) throws IOException {
+    private List<MemberSpec> reservePortsAndRegisterNodes(String group, int httpPort, int respPort) throws IOException {
         if (!LocalClusterNodes.GROUP_NAME.matcher(group).matches()) {
             throw new ConfigException(
                     List.of("--add: '" + group + "' is not a name of lower-case letters, digits and hyphens"));
@@ -160,7 +160,7 @@ final class LocalClusterPlanner {
         List<Node> nodes = new ArrayList<>();
         List<MemberSpec> members = new ArrayList<>();
         for (int i = 0; i < nodeNumbers.size(); i++) {
-            nodes.add(new Node(nodeNumbers.get(i), group, bindOrAnyFree(http.get(i) + RAFT_PORT_OFFSET)));
+            nodes.add(new Node(nodeNumbers.get(i), group, reservePreferredOrFreePort(http.get(i) + RAFT_PORT_OFFSET)));
             members.add(memberSpec(config, nodes.get(i), seeds, new Ports(http.get(i), resp.get(i), gridPorts.get(i))));
         }
         discoveryFiles.add(nodes);
@@ -178,7 +178,7 @@ final class LocalClusterPlanner {
     }
 
     private MemberSpec memberSpec(SynapConfig config, Node node, List<String> seeds, Ports ports) throws IOException {
-        List<String> settings = sharedSettings(config);
+        List<String> settings = prepareSharedSettings(config);
         settings.add("cluster.node=" + node.name());
         if (!seeds.isEmpty()) {
             settings.addAll(List.of("grid.port=" + ports.grid(), "grid.bus_port=0", "grid.seeds=" + seeds));
@@ -202,7 +202,7 @@ final class LocalClusterPlanner {
                 options);
     }
 
-    private List<String> sharedSettings(SynapConfig config) throws IOException {
+    private List<String> prepareSharedSettings(SynapConfig config) throws IOException {
         List<String> shared = new ArrayList<>(overrides);
         if (config.replication().secretFile().isEmpty()) {
             Path secret = dataDirectory.resolve("replication.secret");
@@ -224,7 +224,8 @@ final class LocalClusterPlanner {
     private void writeConfig(List<Integer> http) throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < initialMemberCount; i++) {
-            nodes.add("'n" + (i + 1) + "@" + HOST + ":" + bindOrAnyFree(http.get(i) + RAFT_PORT_OFFSET) + "'");
+            nodes.add("'n" + (i + 1) + "@" + HOST + ":" + reservePreferredOrFreePort(http.get(i) + RAFT_PORT_OFFSET)
+                    + "'");
         }
         Files.createDirectories(dataDirectory);
         Files.writeString(
@@ -251,7 +252,7 @@ final class LocalClusterPlanner {
                 + ", or 0 for any";
         List<Integer> ports = new ArrayList<>();
         for (int number : nodeNumbers) {
-            ports.add(reserve(firstPort == 0 ? 0 : firstPort + number - 1, hint));
+            ports.add(reserveRequiredPort(firstPort == 0 ? 0 : firstPort + number - 1, hint));
         }
         return ports;
     }
@@ -259,12 +260,12 @@ final class LocalClusterPlanner {
     private List<Integer> reserveGridPorts(List<Integer> http) throws IOException {
         List<Integer> ports = new ArrayList<>();
         for (int httpPort : http) {
-            ports.add(bindOrAnyFree(httpPort + GRID_PORT_OFFSET));
+            ports.add(reservePreferredOrFreePort(httpPort + GRID_PORT_OFFSET));
         }
         return ports;
     }
 
-    private int bindOrAnyFree(int port) throws IOException {
+    private int reservePreferredOrFreePort(int port) throws IOException {
         try {
             return bind(Math.min(PORT_MAX, port));
         } catch (BindException e) {
@@ -280,7 +281,7 @@ final class LocalClusterPlanner {
         }
     }
 
-    private int reserve(int port, String hint) throws IOException {
+    private int reserveRequiredPort(int port, String hint) throws IOException {
         try {
             return bind(port);
         } catch (BindException e) {

@@ -39,7 +39,7 @@ final class LocalClusterSupervisor {
          * Whether the cluster is ready only once a supervised member leads the first shard group. False if another
          * command may supervise that leader.
          */
-        default boolean awaitsLeader() {
+        default boolean requiresLeader() {
             return true;
         }
 
@@ -88,7 +88,7 @@ final class LocalClusterSupervisor {
      */
     void run() throws IOException, InterruptedException {
         Runtime.getRuntime()
-                .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(this::stop));
+                .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(this::stopMembersAndHalt));
         System.out.println(members.size() == 1 ? "starting a server" : "starting " + members.size() + " members");
         CompletionService<Boolean> supervisors = new ExecutorCompletionService<>(
                 task -> Thread.ofPlatform().name("synap-supervisor").daemon().start(task));
@@ -130,7 +130,7 @@ final class LocalClusterSupervisor {
         int shortRuns = 0;
         do {
             long startNanos = System.nanoTime();
-            Process process = start(member);
+            Process process = startMember(member);
             try (BufferedReader output = process.inputReader()) {
                 output.lines().forEach(line -> onOutput(member, line));
             }
@@ -155,7 +155,7 @@ final class LocalClusterSupervisor {
     }
 
     /** Starts a member with this process's JVM options, which the launcher has chosen for a server. */
-    private synchronized Process start(MemberSpec member) throws IOException {
+    private synchronized Process startMember(MemberSpec member) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
@@ -172,23 +172,23 @@ final class LocalClusterSupervisor {
     }
 
     private synchronized boolean isReady() {
-        return joined.size() == members.size() && !(leader.isEmpty() && listener.awaitsLeader());
+        return joined.size() == members.size() && !(leader.isEmpty() && listener.requiresLeader());
     }
 
     /**
      * Handles a line of a member's standard output. A member prints "leader" or "follower" when it takes that role;
      * other lines are ignored.
      */
-    private synchronized void onOutput(MemberSpec member, String role) {
-        if (isStopping() || !(role.equals("leader") || role.equals("follower"))) {
+    private synchronized void onOutput(MemberSpec member, String line) {
+        if (isStopping() || !(line.equals("leader") || line.equals("follower"))) {
             return;
         }
         String name = member.name();
         boolean wasReady = isReady();
         joined.add(name);
-        leader = role.equals("leader") && member.inFirstGroup() ? name : leader;
+        leader = line.equals("leader") && member.inFirstGroup() ? name : leader;
         if (wasReady) {
-            System.out.println(name + " is " + role + ", pid " + pid(name));
+            System.out.println(name + " is " + line + ", pid " + pid(name));
         } else if (isReady()) {
             ready.countDown();
         }
@@ -210,13 +210,13 @@ final class LocalClusterSupervisor {
     }
 
     /** A member that survives the loss of the leader, or the only member. */
-    synchronized MemberSpec follower() {
+    synchronized MemberSpec followerOrOnlyMember() {
         return members.getFirst().name().equals(leader) ? members.getLast() : members.getFirst();
     }
 
     synchronized String failoverHint() {
         return "To watch a failover, open http://%s/#/cluster and run: kill -9 %d"
-                .formatted(follower().http(), pid(leader));
+                .formatted(followerOrOnlyMember().http(), pid(leader));
     }
 
     synchronized void printReady() {
@@ -232,7 +232,7 @@ final class LocalClusterSupervisor {
     }
 
     /** The shutdown hook. It holds the lock until the process ends, so that no member restarts. */
-    private synchronized void stop() {
+    private synchronized void stopMembersAndHalt() {
         stopping.countDown();
         long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
         processes.values().forEach(process -> process.toHandle().destroy());

@@ -39,6 +39,6 @@ final class RestoreCommand implements Callable<Integer> {
                 Clock.systemUTC(),
                 new SecureRandom(),
                 allowsIncomplete);
-        return BackupCommand.print(report);
+        return BackupCommand.reportSuccess(report);
     }
 }

@@ -66,7 +66,7 @@ final class ConfigLoader {
             if (equalsIndex < 0) {
                 reportProblem(origin, "a value is missing; write --set path.to.key=value");
             } else if (setting == null) {
-                reportUnknown(origin, path, catalogue.nearestTo(path));
+                reportUnknown(origin, path, catalogue.suggestPath(path));
             } else {
                 String value = override.substring(equalsIndex + 1);
                 accept(origin, setting, setting.type().read(value), value);
@@ -96,7 +96,7 @@ final class ConfigLoader {
 
     SynapConfig finish() {
         SynapConfig config = catalogue.build(values, SynapConfig.class);
-        for (SettingConflict conflict : SettingConflict.of(config)) {
+        for (SettingConflict conflict : SettingConflict.findAll(config)) {
             if (conflict.paths().stream().noneMatch(invalidPaths::contains)) {
                 reportProblem(originOf(conflict), conflict.paths().getFirst() + ": " + conflict.message());
             }

@@ -54,7 +54,7 @@ public final class LiveSettings {
 
     private final List<Consumer<SynapConfig>> listeners = new CopyOnWriteArrayList<>();
     private final @Nullable ConfigSource source;
-    private volatile LoadedConfig current;
+    private volatile LoadedConfig effective;
 
     private volatile Replicator replicator = _ -> CompletableFuture.completedFuture(false);
 
@@ -71,9 +71,9 @@ public final class LiveSettings {
     public LiveSettings(LoadedConfig loaded) {
         this.source = loaded.source();
         this.pending.putAll(loaded.pending());
-        this.current = withChanges(loaded, textsWithoutResets(pending), ORIGIN_CONFIG_SET);
+        this.effective = withValidatedChanges(loaded, textsWithoutResets(pending), ORIGIN_CONFIG_SET);
         this.local = loaded;
-        checkMemory(loaded);
+        validateMemoryLimit(loaded);
     }
 
     /**
@@ -81,13 +81,13 @@ public final class LiveSettings {
      *
      * @throws ConfigException if {@code memory.max: auto} leaves no memory for data
      */
-    private static void checkMemory(LoadedConfig loaded) {
+    private static void validateMemoryLimit(LoadedConfig loaded) {
         var _ = loaded.config().memoryLimitBytes();
     }
 
     /** The current configuration. */
     public SynapConfig config() {
-        return current.config();
+        return effective.config();
     }
 
     /** Adds a listener that is called after each change, on the same thread and before the change returns. */
@@ -97,7 +97,7 @@ public final class LiveSettings {
 
     /** All settings, in the order of {@code config.yml}. */
     public List<SettingDescription> describeAll() {
-        LoadedConfig snapshot = current;
+        LoadedConfig snapshot = effective;
         Map<String, Object> values = SettingCatalogue.INSTANCE.valuesOf(snapshot.config());
         return SettingCatalogue.INSTANCE.settings().stream()
                 .map(setting -> new SettingDescription(
@@ -117,22 +117,22 @@ public final class LiveSettings {
      * @param changes paths such as {@code memory.max}, with their new values as text
      * @throws ConfigException if a setting is unknown, cannot change while the server runs, or does not allow the value
      */
-    public synchronized void change(Map<String, String> changes) {
+    public synchronized void applyLocally(Map<String, String> changes) {
         validate(changes);
-        local = withChanges(local, filterByReplicated(changes, /* replicated= */ false), ORIGIN_CONFIG_SET);
+        local = withValidatedChanges(local, filterByReplicated(changes, /* replicated= */ false), ORIGIN_CONFIG_SET);
         pending.putAll(withTimestamps(filterByReplicated(changes, /* replicated= */ true)));
-        publish();
+        rebuildAndNotifyListeners();
     }
 
     /**
-     * Like {@link #change}, but completes when the cluster has committed the replicated settings. If the commit fails,
+     * Like {@link #applyLocally}, but completes when the cluster has committed the replicated settings. If the commit fails,
      * the other settings do not change either.
      */
     public CompletionStage<Void> commit(Map<String, String> changes) {
         validate(changes);
         Map<String, String> replicated = filterByReplicated(changes, /* replicated= */ true);
         if (replicated.isEmpty()) {
-            change(changes);
+            applyLocally(changes);
             return CompletableFuture.completedFuture(null);
         }
         // If the cluster cannot replicate settings yet, apply all changes locally, which makes the replicated settings
@@ -140,12 +140,13 @@ public final class LiveSettings {
         return replicator
                 .commit(replicated)
                 .thenAccept(isCommitted ->
-                        change(isCommitted ? filterByReplicated(changes, /* replicated= */ false) : changes));
+                        applyLocally(isCommitted ? filterByReplicated(changes, /* replicated= */ false) : changes));
     }
 
     private void validate(Map<String, String> changes) {
-        var _ = withChanges(
-                withChanges(current, filterByReplicated(changes, /* replicated= */ false), ORIGIN_CONFIG_SET),
+        var _ = withValidatedChanges(
+                withValidatedChanges(
+                        effective, filterByReplicated(changes, /* replicated= */ false), ORIGIN_CONFIG_SET),
                 withoutResets(filterByReplicated(changes, /* replicated= */ true)),
                 ORIGIN_CONFIG_SET);
     }
@@ -199,7 +200,7 @@ public final class LiveSettings {
     }
 
     /** Returns the changes to replicated settings that are in effect on this server, but not committed yet. */
-    public synchronized Map<String, TimedValue> pending() {
+    public synchronized Map<String, TimedValue> pendingChanges() {
         return Map.copyOf(pending);
     }
 
@@ -209,7 +210,7 @@ public final class LiveSettings {
             pending.entrySet()
                     .removeIf(entry -> !entry.getValue().isAfter(values.getOrDefault(entry.getKey(), TimedValue.NONE)));
             committed = filterByReplicated(values, /* replicated= */ true);
-            publish();
+            rebuildAndNotifyListeners();
         }
     }
 
@@ -286,7 +287,7 @@ public final class LiveSettings {
         local = mergeAndValidate(local, applied, origins, new ArrayList<>());
         // The file overrides pending changes, except those to settings that have a committed value.
         pending.keySet().retainAll(textsWithoutResets(committed).keySet());
-        publish();
+        rebuildAndNotifyListeners();
         return report;
     }
 
@@ -298,7 +299,7 @@ public final class LiveSettings {
                 SettingCatalogue.INSTANCE.build(allValues, SynapConfig.class), local.origins(), source, pending);
     }
 
-    private static LoadedConfig withChanges(LoadedConfig base, Map<String, String> changes, String origin) {
+    private static LoadedConfig withValidatedChanges(LoadedConfig base, Map<String, String> changes, String origin) {
         if (changes.isEmpty()) {
             return base;
         }
@@ -327,7 +328,7 @@ public final class LiveSettings {
         Map<String, Object> allValues = new HashMap<>(SettingCatalogue.INSTANCE.valuesOf(base.config()));
         allValues.putAll(values);
         SynapConfig changed = SettingCatalogue.INSTANCE.build(allValues, SynapConfig.class);
-        for (SettingConflict conflict : SettingConflict.of(changed)) {
+        for (SettingConflict conflict : SettingConflict.findAll(changed)) {
             problems.add(conflict.paths().getFirst() + ": " + conflict.message());
         }
         if (!problems.isEmpty()) {
@@ -342,13 +343,13 @@ public final class LiveSettings {
      * Rebuilds the effective configuration and notifies the listeners. They run under the lock, so that they see the
      * changes in order.
      */
-    private synchronized void publish() {
+    private synchronized void rebuildAndNotifyListeners() {
         Map<String, String> cluster = textsWithoutResets(committed);
         cluster.keySet().removeAll(pending.keySet());
-        LoadedConfig next = withChanges(
-                withChanges(local, cluster, ORIGIN_CLUSTER), textsWithoutResets(pending), ORIGIN_CONFIG_SET);
-        checkMemory(next);
-        current = next;
+        LoadedConfig next = withValidatedChanges(
+                withValidatedChanges(local, cluster, ORIGIN_CLUSTER), textsWithoutResets(pending), ORIGIN_CONFIG_SET);
+        validateMemoryLimit(next);
+        effective = next;
         listeners.forEach(listener -> listener.accept(next.config()));
     }
 }

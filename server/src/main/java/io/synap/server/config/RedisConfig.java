@@ -40,7 +40,7 @@ public final class RedisConfig {
 
     /** Whether the parameter maps to a setting that can change at runtime and is not replicated in the cluster. */
     public boolean isNodeSetting(String name) {
-        return parameters.get(name.toLowerCase(Locale.ROOT)) instanceof RedisConfigParameter.Live changeable
+        return parameters.get(name.toLowerCase(Locale.ROOT)) instanceof RedisConfigParameter.Writable changeable
                 && !liveSettings.isReplicated(changeable.path());
     }
 
@@ -56,7 +56,7 @@ public final class RedisConfig {
      * @return the error line without its leading minus, or empty on success
      */
     public Optional<String> set(List<String> pairs) {
-        return set(pairs, liveSettings::change);
+        return set(pairs, liveSettings::applyLocally);
     }
 
     /** Like {@link #set(List)}, but completes when the cluster has committed the replicated settings. */
@@ -102,8 +102,8 @@ public final class RedisConfig {
         boolean isUnchanged = value.equals(parameter.value(liveSettings.config()));
         return switch (parameter) {
             case RedisConfigParameter.Ignored _ -> null;
-            case RedisConfigParameter.Fixed _ -> isUnchanged ? null : "can't set immutable config";
-            case RedisConfigParameter.Live changeable -> {
+            case RedisConfigParameter.ReadOnly _ -> isUnchanged ? null : "can't set immutable config";
+            case RedisConfigParameter.Writable changeable -> {
                 Optional<String> translated = changeable.toSettingText(value);
                 translated.ifPresent(text -> changes.put(changeable.path(), text));
                 yield isUnchanged || translated.isPresent() ? null : changeable.errorMessage();

@@ -24,7 +24,7 @@ sealed interface RedisConfigParameter {
     String value(SynapConfig config);
 
     /** A read-only parameter. */
-    record Fixed(String name, Function<SynapConfig, String> reader) implements RedisConfigParameter {
+    record ReadOnly(String name, Function<SynapConfig, String> reader) implements RedisConfigParameter {
         @Override
         public String value(SynapConfig config) {
             return reader.apply(config);
@@ -35,15 +35,15 @@ sealed interface RedisConfigParameter {
      * A parameter that can be changed at runtime.
      *
      * @param path the path of the setting
-     * @param writer converts a value from Redis's format to the setting's format; for an invalid value it may
+     * @param valueConverter converts a value from Redis's format to the setting's format; for an invalid value it may
      *     return an empty string, which the setting then rejects
      * @param errorMessage the error for an invalid value
      */
-    record Live(
+    record Writable(
             String name,
             String path,
             Function<SynapConfig, String> reader,
-            UnaryOperator<String> writer,
+            UnaryOperator<String> valueConverter,
             String errorMessage)
             implements RedisConfigParameter {
         @Override
@@ -53,7 +53,7 @@ sealed interface RedisConfigParameter {
 
         /** Converts a Redis value to the setting's text, or returns empty if the value is invalid. */
         Optional<String> toSettingText(String value) {
-            String translated = writer.apply(value);
+            String translated = valueConverter.apply(value);
             return setting().type().read(translated).map(_ -> translated);
         }
 
@@ -82,58 +82,58 @@ sealed interface RedisConfigParameter {
 
     private static List<RedisConfigParameter> mappedParameters() {
         return List.of(
-                memory(),
-                policy(),
-                new Fixed("appendonly", config -> config.persistence().enabled() ? "yes" : "no"),
-                new Fixed(
+                maxMemoryParameter(),
+                evictionPolicyParameter(),
+                new ReadOnly("appendonly", config -> config.persistence().enabled() ? "yes" : "no"),
+                new ReadOnly(
                         "appendfsync", config -> fsyncName(config.persistence().fsync())),
-                new Live(
+                new Writable(
                         "save",
                         "persistence.snapshot.interval_seconds",
-                        config -> saveText(config.persistence().snapshot().intervalSeconds()),
-                        RedisConfigParameter::saveSeconds,
+                        config -> formatSaveRule(config.persistence().snapshot().intervalSeconds()),
+                        RedisConfigParameter::shortestSaveInterval,
                         "Invalid save parameters"),
-                number(
+                numberParameter(
                         "timeout",
                         "resp.idle_timeout_seconds",
                         config -> config.resp().idleTimeoutSeconds()),
-                number(
+                numberParameter(
                         "maxclients",
                         "resp.connections_max",
                         config -> config.resp().connectionsMax()),
-                number(
+                numberParameter(
                         "slowlog-log-slower-than",
                         "resp.slowlog_slower_than_micros",
                         config -> config.resp().slowlogSlowerThanMicros()),
-                number(
+                numberParameter(
                         "slowlog-max-len",
                         "resp.slowlog_entries_max",
                         config -> config.resp().slowlogEntriesMax()),
-                new Fixed("client-output-buffer-limit", config -> bufferLimits(config.resp())),
+                new ReadOnly("client-output-buffer-limit", config -> formatBufferLimits(config.resp())),
                 keyspaceEvents(),
-                new Fixed("latency-monitor-threshold", _ -> "0"),
-                new Fixed("latency-tracking", _ -> "no"),
+                new ReadOnly("latency-monitor-threshold", _ -> "0"),
+                new ReadOnly("latency-tracking", _ -> "no"),
                 logLevel(),
-                setting("logging.levels", config -> config.logging().levels()),
-                setting(
+                synapOnlyParameter("logging.levels", config -> config.logging().levels()),
+                synapOnlyParameter(
                         "persistence.history.cache_bytes",
                         config -> config.persistence().history().cacheBytes()),
-                setting(
+                synapOnlyParameter(
                         "persistence.history.disk_reserve_bytes",
                         config -> config.persistence().history().diskReserveBytes()),
-                setting(
+                synapOnlyParameter(
                         "persistence.history.read_timeout_millis",
                         config -> config.persistence().history().readTimeoutMillis()),
-                backlog(),
-                replicaRate(),
-                new Fixed("databases", _ -> "" + EncodedOperation.DATABASES),
-                new Fixed("port", config -> Integer.toString(config.resp().port())),
-                new Fixed("bind", config -> config.resp().host()),
-                new Fixed(
+                backlogSizeParameter(),
+                replicaBandwidthParameter(),
+                new ReadOnly("databases", _ -> "" + EncodedOperation.DATABASES),
+                new ReadOnly("port", config -> Integer.toString(config.resp().port())),
+                new ReadOnly("bind", config -> config.resp().host()),
+                new ReadOnly(
                         "dir",
                         config -> config.persistence().dir().toAbsolutePath().toString()),
-                new Fixed("proto-max-bulk-len", config -> Integer.toString(config.valueLimitBytes())),
-                new Fixed(
+                new ReadOnly("proto-max-bulk-len", config -> Integer.toString(config.valueLimitBytes())),
+                new ReadOnly(
                         "client-query-buffer-limit",
                         config -> Long.toString(config.resp().queryBufferBytesMax())));
     }
@@ -159,14 +159,14 @@ sealed interface RedisConfigParameter {
      * Formats {@code client-output-buffer-limit}: the hard limit, soft limit and soft-limit seconds of each client
      * class.
      */
-    private static String bufferLimits(RespConfig resp) {
+    private static String formatBufferLimits(RespConfig resp) {
         return "normal " + resp.outputBufferBytesMax() + " " + resp.outputWaitBytes() + " "
                 + resp.outputStallSeconds() + " slave 0 0 0 pubsub " + resp.pubsubBufferBytesMax() + " "
                 + resp.pubsubBufferBytesMax() / 4 + " 60";
     }
 
-    private static Live memory() {
-        return new Live(
+    private static Writable maxMemoryParameter() {
+        return new Writable(
                 "maxmemory",
                 "memory.max",
                 config -> Long.toString(config.memoryLimitBytes()),
@@ -175,32 +175,35 @@ sealed interface RedisConfigParameter {
                         + ByteSize.format(ContainerMemory.BUDGET_BYTES_MIN));
     }
 
-    private static Live policy() {
-        return new Live(
+    private static Writable evictionPolicyParameter() {
+        return new Writable(
                 "maxmemory-policy",
                 "memory.policy",
                 config -> config.memory().policy().toString(),
                 value -> value.toLowerCase(Locale.ROOT),
-                oneOf(SettingCatalogue.INSTANCE.required("memory.policy").type().words()));
+                mustBeOneOfMessage(SettingCatalogue.INSTANCE
+                        .required("memory.policy")
+                        .type()
+                        .words()));
     }
 
-    private static Live backlog() {
-        return size(
+    private static Writable backlogSizeParameter() {
+        return sizeParameter(
                 "repl-backlog-size",
                 "replication.log_bytes_max",
                 config -> config.replication().logBytesMax());
     }
 
     /** The bandwidth limit per replica. Redis has no equivalent, so the parameter is named after the setting. */
-    private static Live replicaRate() {
+    private static Writable replicaBandwidthParameter() {
         String path = "replication.bytes_per_second_max";
-        return size(path, path, config -> config.replication().bytesPerSecondMax());
+        return sizeParameter(path, path, config -> config.replication().bytesPerSecondMax());
     }
 
-    private static Live keyspaceEvents() {
+    private static Writable keyspaceEvents() {
         // Redis disables notifications with "", the setting with "off". Redis rejects "off", so it maps to the invalid
         // "".
-        return new Live(
+        return new Writable(
                 "notify-keyspace-events",
                 "pubsub.notify_keyspace_events",
                 config -> config.pubsub().keyspaceEventFlags().text(),
@@ -208,21 +211,21 @@ sealed interface RedisConfigParameter {
                 "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
     }
 
-    private static Live logLevel() {
-        return new Live(
+    private static Writable logLevel() {
+        return new Writable(
                 "loglevel",
                 "logging.level",
                 config -> toRedisLogLevel(config.logging().level()),
                 RedisConfigParameter::fromRedisLogLevel,
-                oneOf(Stream.of(LogLevel.values())
+                mustBeOneOfMessage(Stream.of(LogLevel.values())
                         .map(RedisConfigParameter::toRedisLogLevel)
                         .toList()));
     }
 
     /** Exposes a setting that has no Redis equivalent under its own path. */
-    private static Live setting(String path, Function<SynapConfig, Object> reader) {
+    private static Writable synapOnlyParameter(String path, Function<SynapConfig, Object> reader) {
         SettingType type = SettingCatalogue.INSTANCE.required(path).type();
-        return new Live(
+        return new Writable(
                 path,
                 path,
                 config -> type.write(reader.apply(config)),
@@ -230,8 +233,8 @@ sealed interface RedisConfigParameter {
                 "argument must be " + type.allowed());
     }
 
-    private static Live size(String name, String path, ToLongFunction<SynapConfig> reader) {
-        return new Live(
+    private static Writable sizeParameter(String name, String path, ToLongFunction<SynapConfig> reader) {
+        return new Writable(
                 name,
                 path,
                 config -> Long.toString(reader.applyAsLong(config)),
@@ -240,8 +243,8 @@ sealed interface RedisConfigParameter {
                         + SettingCatalogue.INSTANCE.required(path).type().allowed());
     }
 
-    private static Live number(String name, String path, Function<SynapConfig, Integer> reader) {
-        return new Live(
+    private static Writable numberParameter(String name, String path, Function<SynapConfig, Integer> reader) {
+        return new Writable(
                 name,
                 path,
                 config -> reader.apply(config).toString(),
@@ -250,7 +253,7 @@ sealed interface RedisConfigParameter {
                         + SettingCatalogue.INSTANCE.required(path).type().allowed());
     }
 
-    private static String oneOf(List<String> words) {
+    private static String mustBeOneOfMessage(List<String> words) {
         return "argument(s) must be one of the following: " + String.join(", ", words);
     }
 
@@ -282,7 +285,7 @@ sealed interface RedisConfigParameter {
      * Formats the snapshot interval as a Redis {@code save} rule: after this many seconds, if there was at least 1
      * change.
      */
-    private static String saveText(int intervalSeconds) {
+    private static String formatSaveRule(int intervalSeconds) {
         return intervalSeconds == 0 ? "" : intervalSeconds + " 1";
     }
 
@@ -290,7 +293,7 @@ sealed interface RedisConfigParameter {
      * Converts the seconds/changes pairs of {@code save} to their shortest interval. The change counts are ignored,
      * because any change triggers a snapshot after the interval.
      */
-    private static String saveSeconds(String value) {
+    private static String shortestSaveInterval(String value) {
         if (value.isBlank()) {
             return "0";
         }

@@ -48,7 +48,7 @@ final class SettingCatalogue {
     private final Map<String, RecordLayout> layoutsByPrefix = new HashMap<>();
 
     private SettingCatalogue(Class<? extends Record> root) {
-        collect(root, "");
+        registerSettings(root, "");
     }
 
     Collection<SettingDefinition> settings() {
@@ -76,7 +76,7 @@ final class SettingCatalogue {
     }
 
     /** The setting or section that was probably meant by an unknown path. */
-    Optional<String> nearestTo(String path) {
+    Optional<String> suggestPath(String path) {
         List<String> paths = new ArrayList<>(sections.keySet());
         paths.addAll(settings.keySet());
         Optional<String> nearest =
@@ -130,7 +130,7 @@ final class SettingCatalogue {
      * Registers the settings of a record type and, recursively, of its sections. The prefix is empty or ends with a
      * dot.
      */
-    private void collect(Class<?> type, String prefix) {
+    private void registerSettings(Class<?> type, String prefix) {
         RecordComponent[] components = type.getRecordComponents();
         List<String> paths =
                 Stream.of(components).map(component -> prefix + name(component)).toList();
@@ -146,7 +146,7 @@ final class SettingCatalogue {
             ConfigSection section = component.getType().getAnnotation(ConfigSection.class);
             if (section != null) {
                 sections.put(path, section.value());
-                collect(component.getType(), path + ".");
+                registerSettings(component.getType(), path + ".");
             } else {
                 settings.put(path, definition(path, component));
             }
@@ -178,11 +178,11 @@ final class SettingCatalogue {
     /** Lets a number accept durations such as {@code 5s} if the setting's name ends with a time unit. */
     private static SettingType withTimeUnit(String path, SettingType type) {
         String unit = path.substring(path.lastIndexOf('_') + 1);
-        return type instanceof SettingType.WholeNumber count
+        return type instanceof SettingType.WholeNumber numberType
                 ? switch (unit) {
-                    case "seconds" -> new SettingType.Time(count, ChronoUnit.SECONDS);
-                    case "millis" -> new SettingType.Time(count, ChronoUnit.MILLIS);
-                    case "micros" -> new SettingType.Time(count, ChronoUnit.MICROS);
+                    case "seconds" -> new SettingType.Time(numberType, ChronoUnit.SECONDS);
+                    case "millis" -> new SettingType.Time(numberType, ChronoUnit.MILLIS);
+                    case "micros" -> new SettingType.Time(numberType, ChronoUnit.MICROS);
                     default -> type;
                 }
                 : type;
@@ -199,16 +199,16 @@ final class SettingCatalogue {
         }
         return switch (type) {
             case Class<?> t when t == boolean.class -> new SettingType.Switch();
-            case Class<?> t when t == int.class -> number(setting.range());
-            case Class<?> t when t == long.class -> size(setting.range());
-            case Class<?> t when t == String.class -> text(setting);
+            case Class<?> t when t == int.class -> numberType(setting.range());
+            case Class<?> t when t == long.class -> sizeType(setting.range());
+            case Class<?> t when t == String.class -> textType(setting);
             case Class<?> t when t == Path.class -> new SettingType.FilePath();
             case Class<?> t when t == Map.class -> mapTypeOf(component);
             case Class<?> t
             when t == List.class -> new ListSettingType(Pattern.compile(setting.pattern()), setting.form());
-            case Class<?> t when t == Optional.class -> SettingType.Auto.text(text(setting));
-            case Class<?> t when t == OptionalInt.class -> SettingType.Auto.number(number(setting.range()));
-            case Class<?> t when t == OptionalLong.class -> SettingType.Auto.size(size(setting.range()));
+            case Class<?> t when t == Optional.class -> SettingType.Auto.text(textType(setting));
+            case Class<?> t when t == OptionalInt.class -> SettingType.Auto.number(numberType(setting.range()));
+            case Class<?> t when t == OptionalLong.class -> SettingType.Auto.size(sizeType(setting.range()));
             default -> throw new IllegalStateException("no setting can be a " + type);
         };
     }
@@ -233,16 +233,16 @@ final class SettingCatalogue {
         return component.getDeclaringRecord() == LogsConfig.class ? MapSettingType.COMMANDS : MapSettingType.LABELS;
     }
 
-    private static SettingType.Text text(Setting setting) {
+    private static SettingType.Text textType(Setting setting) {
         return new SettingType.Text(Pattern.compile(setting.pattern()), setting.form());
     }
 
-    private static SettingType.WholeNumber number(String range) {
+    private static SettingType.WholeNumber numberType(String range) {
         String[] bounds = range.split("\\.\\.", -1);
         return new SettingType.WholeNumber(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[1]));
     }
 
-    private static SettingType.Size size(String range) {
+    private static SettingType.Size sizeType(String range) {
         String[] bounds = range.split("\\.\\.", -1);
         return new SettingType.Size(
                 ByteSize.parse(bounds[0]).orElseThrow(),

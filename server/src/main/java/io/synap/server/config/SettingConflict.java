@@ -19,7 +19,7 @@ record SettingConflict(List<String> paths, String message) {
     private static final long COMMAND_OVERHEAD_BYTES = 1024;
 
     /** All conflicts in a configuration. */
-    static List<SettingConflict> of(SynapConfig config) {
+    static List<SettingConflict> findAll(SynapConfig config) {
         List<SettingConflict> conflicts = new ArrayList<>();
         checkListeners(config, conflicts);
         checkSizes(config, conflicts);

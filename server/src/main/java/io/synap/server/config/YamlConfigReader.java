@@ -108,7 +108,7 @@ final class YamlConfigReader {
             Node reportedNode = firstInvalidElement(setting, value).orElse(value);
             loader.accept(location(reportedNode), setting, value, textOf(reportedNode));
         } else if (!catalogue.isSection(path)) {
-            loader.reportUnknown(location(key), path, catalogue.nearestTo(path));
+            loader.reportUnknown(location(key), path, catalogue.suggestPath(path));
         } else if (value instanceof MappingNode mapping) {
             readMapping(mapping, path + ".");
         } else if (!isEmptyNode(value)) {

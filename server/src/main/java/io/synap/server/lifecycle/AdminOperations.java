@@ -45,21 +45,21 @@ final class AdminOperations {
     private static final Pattern BACKUP_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private final NodeStorage storage;
-    private final ExpirySweeper expiry;
+    private final ExpirySweeper expirySweeper;
     private final Runnable shutdown;
     private final CompletionEventPublisher completions;
     private final LiveSettings liveSettings;
 
     AdminOperations(
             NodeStorage storage,
-            ExpirySweeper expiry,
+            ExpirySweeper expirySweeper,
             CompletionEventPublisher completions,
             Runnable shutdown,
             LiveSettings liveSettings) {
         this.liveSettings = liveSettings;
         this.completions = completions;
         this.storage = storage;
-        this.expiry = expiry;
+        this.expirySweeper = expirySweeper;
         this.shutdown = shutdown;
     }
 
@@ -67,8 +67,8 @@ final class AdminOperations {
     CompletableFuture<SnapshotInfo> snapshotNow() {
         NodePersistence persistence = storage.persistence();
         return persistence == null
-                ? persistenceDisabled()
-                : persistence.snapshots().snapshotNow();
+                ? persistenceDisabledFailure()
+                : persistence.snapshots().requestSnapshot();
     }
 
     /** Like {@link #snapshotNow()}, and also notifies the requester of the result. */
@@ -113,7 +113,7 @@ final class AdminOperations {
         }
         NodePersistence persistence = storage.persistence();
         if (persistence == null) {
-            return persistenceDisabled();
+            return persistenceDisabledFailure();
         }
         CompletableFuture<BackupReport> result = new CompletableFuture<>();
         Thread.ofVirtual().name("synap-backup").start(() -> {
@@ -129,14 +129,14 @@ final class AdminOperations {
     }
 
     private BackupReport writeBackup(NodePersistence persistence, Path target) throws IOException {
-        ensureAbsent(target);
+        ensureNoBackupAt(target);
         BackupReport report;
         try {
             report = BackupCreator.create(
                     persistence, new DiskFileStore(), target, BackupCreator.HISTORY_FILE_TIMEOUT, this::isLeaderless);
         } catch (IOException e) {
             // A concurrent request may have completed a backup with the same name.
-            ensureAbsent(target);
+            ensureNoBackupAt(target);
             throw e;
         }
         // Record which part of a sharded cluster the backup covers.
@@ -144,8 +144,10 @@ final class AdminOperations {
     }
 
     private boolean isLeaderless() {
-        LeaderTracker cluster = storage.node().leadership();
-        return cluster != null && storage.node().role() != ReplicationRole.PRIMARY && !cluster.hasLeaderContact();
+        LeaderTracker leaderTracker = storage.node().leaderTracker();
+        return leaderTracker != null
+                && storage.node().role() != ReplicationRole.PRIMARY
+                && !leaderTracker.hasLeaderContact();
     }
 
     /** Formats a backup report and its warnings for the user. */
@@ -158,7 +160,7 @@ final class AdminOperations {
     /**
      * Throws if a backup exists at this path. An interrupted backup is ignored, because the next backup replaces it.
      */
-    private static void ensureAbsent(Path target) {
+    private static void ensureNoBackupAt(Path target) {
         if (Files.exists(target) && !Files.exists(target.resolve(DataDirectory.UNFINISHED))) {
             throw new SynapException(
                     ErrorCode.KEY_EXISTS, "a backup named '" + target.getFileName() + "' exists; choose another name");
@@ -249,7 +251,7 @@ final class AdminOperations {
             case "server" -> Map.of("synap_version", ServerVersion.current());
             case "stats" ->
                 Map.of(
-                        "expired_keys", expiry.expired(),
+                        "expired_keys", expirySweeper.expired(),
                         "evicted_keys", storage.node().evictedKeys());
             case "persistence" -> persistenceInfo();
             default -> Map.of();
@@ -269,7 +271,7 @@ final class AdminOperations {
         if (persistence == null) {
             return fields;
         }
-        fields.put("rdb_bgsave_in_progress", persistence.snapshots().isRunning() ? 1 : 0);
+        fields.put("rdb_bgsave_in_progress", persistence.snapshots().isSnapshotInProgress() ? 1 : 0);
         fields.put("rdb_saves", persistence.snapshots().completedCount());
         long lastNanos = persistence.snapshots().lastDurationNanos();
         fields.put("rdb_last_bgsave_time_sec", lastNanos == 0 ? -1 : TimeUnit.NANOSECONDS.toSeconds(lastNanos));
@@ -284,7 +286,7 @@ final class AdminOperations {
         return fields;
     }
 
-    private static <T> CompletableFuture<T> persistenceDisabled() {
+    private static <T> CompletableFuture<T> persistenceDisabledFailure() {
         return CompletableFuture.failedFuture(
                 new SynapException(ErrorCode.NOT_SUPPORTED, "nothing is stored on disk: persistence.enabled is false"));
     }

@@ -32,7 +32,7 @@ final class ClusterReadiness {
     /** @param clock on the scale of {@link System#nanoTime} */
     ClusterReadiness(NodeStorage storage, LongSupplier clock) {
         this.node = storage.node();
-        this.leadership = Objects.requireNonNull(node.leadership());
+        this.leadership = Objects.requireNonNull(node.leaderTracker());
         this.log = storage.replicatedLog();
         this.clock = clock;
         this.leaderGrace = new ReadinessGracePeriod(clock);
@@ -44,7 +44,7 @@ final class ClusterReadiness {
     String notReadyReason() {
         ShardGroupTopology groups = node.groups();
         boolean reachesShards =
-                groups.servesAny() || groups.others().stream().anyMatch(group -> groups.leader(group) != null);
+                groups.servesAny() || groups.otherGroups().stream().anyMatch(group -> groups.leader(group) != null);
         // A spare (no log) always passes this check, because it does not track other shard groups and forwards requests
         // to its leader.
         boolean recentlyReachedShards = shardsGrace.observe(reachesShards || log == null);
@@ -64,7 +64,7 @@ final class ClusterReadiness {
         }
         // The node runs on a copy of another shard group's data, such as a restored backup.
         if (groups.recognition().isCopy() && !groups.servesAny()) {
-            return groups.describeCopy();
+            return groups.describeRestoredCopy();
         }
         int unlisted = groups.unlistedGroup();
         if (!reachesShards && unlisted != 0) {

@@ -8,6 +8,6 @@ record ClusterStrategy(ClusterWiring.JoinStrategy joinStrategy, GridWiring.Trans
     static final ClusterStrategy DEFAULT = joining(ClusterWiring::join);
 
     static ClusterStrategy joining(ClusterWiring.JoinStrategy joining) {
-        return new ClusterStrategy(joining, (settings, _) -> GridWiring.hazelcast(settings));
+        return new ClusterStrategy(joining, (settings, _) -> GridWiring.createHazelcastTransport(settings));
     }
 }

@@ -75,7 +75,7 @@ public final class ClusterWiring {
         if (!node.isNonLeaderMember()) {
             return "leader";
         }
-        return Objects.requireNonNull(node.leadership()).otherLeader() == null ? "" : "follower";
+        return Objects.requireNonNull(node.leaderTracker()).otherLeader() == null ? "" : "follower";
     }
 
     /**
@@ -88,7 +88,7 @@ public final class ClusterWiring {
             return null;
         }
         if (config.isDiscovered()) {
-            return GridWiring.discoveredGroup(config);
+            return GridWiring.clientForDiscoveredMembers(config);
         }
         String self = config.cluster().node();
         List<ClusterMember> members =
@@ -102,7 +102,7 @@ public final class ClusterWiring {
             throw new ConfigException(
                     List.of("cluster.nodes: two members have the same name or address; give each its own"));
         }
-        return GridWiring.configuredGroup(config, members);
+        return GridWiring.clientForConfiguredMembers(config, members);
     }
 
     /**
@@ -121,7 +121,7 @@ public final class ClusterWiring {
             throws IOException {
         Map<String, String> limits = limitSettings(config);
         telemetry.add(new MemberLinkMetrics(
-                Objects.requireNonNull(storage.node().leadership()).links()));
+                Objects.requireNonNull(storage.node().leaderTracker()).links()));
         ReplicatedLog replicatedLog = storage.replicatedLog();
         if (replicatedLog == null) {
             MemberFullSync fullSync = new MemberFullSync(
@@ -180,7 +180,7 @@ public final class ClusterWiring {
             throws IOException {
         if (config.hasGrid()) {
             DiscoveryMaintenance.start(
-                    config, GridWiring.self(config), group, rpc.rpcClient(), shardGroupWiring.grid());
+                    config, GridWiring.localMember(config), group, rpc.rpcClient(), shardGroupWiring.grid());
         }
     }
 

@@ -63,7 +63,7 @@ public final class ExtensionWiring implements AutoCloseable {
 
         @Override
         public CompletionStage<Boolean> matches(String hash, String password, String address) {
-            return handlerDependencies().accounts().matches(hash, password, address);
+            return handlerDependencies().accounts().matchesPasswordHash(hash, password, address);
         }
     }
 
@@ -79,12 +79,13 @@ public final class ExtensionWiring implements AutoCloseable {
         if (sourceSockets != null) {
             // Extensions look up these services by type, so each lambda is cast to its interface.
             List.of(
-                            node.clock(),
+                            node.wallClock(),
                             sourceSockets,
                             new HttpAndMailSender(sourceSockets, config),
                             new AccountPasswords(),
                             ExtensionHistoryAdapter.of(node.history(), dataFolder),
-                            (ExtensionFeatureLevel) level -> node.featureLevel().use(level, node.leadership() != null),
+                            (ExtensionFeatureLevel)
+                                    level -> node.featureLevel().use(level, node.leaderTracker() != null),
                             (ExtensionStorageBudget)
                                     name -> node.budget().extensions().freeBytes(node, name),
                             ExtensionCaller.completionNotifier((requester, subject, result, error) ->
@@ -112,7 +113,7 @@ public final class ExtensionWiring implements AutoCloseable {
         }
         host.open(audit);
         if (isMember) {
-            var _ = vertx.setPeriodic(STANDBY_CHECK_MILLIS, timer -> host.standBy());
+            var _ = vertx.setPeriodic(STANDBY_CHECK_MILLIS, timer -> host.enterStandbyIfFollower());
         }
     }
 

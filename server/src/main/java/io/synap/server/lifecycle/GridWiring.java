@@ -41,14 +41,14 @@ final class GridWiring implements AutoCloseable {
         GridTransport create(GridConfig settings, GridNode self);
     }
 
-    private static final int RAFT_PORT = 15700;
+    private static final int RAFT_PORT_DEFAULT = 15700;
 
     private final SynapConfig config;
 
     /** Null if no grid is configured. */
     private final @Nullable SignedGrid grid;
 
-    private volatile @Nullable PendingGroupRule pendingGroup;
+    private volatile @Nullable PendingGroupRule pendingGroupRule;
 
     private GridWiring(SynapConfig config, @Nullable SignedGrid grid) {
         this.config = config;
@@ -56,7 +56,7 @@ final class GridWiring implements AutoCloseable {
     }
 
     /** @throws ConfigException if the grid needs a secret and has none */
-    static void check(SynapConfig config) {
+    static void validateSecret(SynapConfig config) {
         if (config.hasGrid() && !config.grid().isLoopback() && !ReplicationWiring.hasSecret(config.replication())) {
             throw new ConfigException(List.of("grid.host: other machines could forge the grid's messages; set the"
                     + " same secret on all nodes, with replication.secret_file or the variable "
@@ -70,8 +70,8 @@ final class GridWiring implements AutoCloseable {
         if (!config.hasGrid()) {
             return new GridWiring(config, null);
         }
-        check(config);
-        ClusterMember member = self(config);
+        validateSecret(config);
+        ClusterMember member = localMember(config);
         GridNode self = new GridNode(member.name(), settings.group(), member.address());
         SignedGrid grid = new SignedGrid(
                 settings.cluster(),
@@ -82,7 +82,7 @@ final class GridWiring implements AutoCloseable {
         return new GridWiring(config, grid);
     }
 
-    static GridTransport hazelcast(GridConfig settings) {
+    static GridTransport createHazelcastTransport(GridConfig settings) {
         try {
             return HazelcastTransport.of(settings);
         } catch (NoClassDefFoundError e) {
@@ -92,10 +92,10 @@ final class GridWiring implements AutoCloseable {
     }
 
     /** The name and the Raft address of this node. */
-    static ClusterMember self(SynapConfig config) {
+    static ClusterMember localMember(SynapConfig config) {
         String name = config.cluster().node();
         String host = config.grid().host();
-        String defaultAddress = (host.contains(":") ? "[" + host + "]" : host) + ":" + RAFT_PORT;
+        String defaultAddress = (host.contains(":") ? "[" + host + "]" : host) + ":" + RAFT_PORT_DEFAULT;
         return config.cluster().nodes().stream()
                 .map(ClusterMember::parse)
                 .filter(member -> member.name().equals(name))
@@ -106,7 +106,7 @@ final class GridWiring implements AutoCloseable {
     /** Opens the node's storage. With discovery, the first start blocks until the node's group is found. */
     NodeStorage openStorage(Clock clock) throws IOException {
         DiscoveredMembers discovered = null;
-        if (grid != null && config.isDiscovered() && discoveredGroup(config) == null) {
+        if (grid != null && config.isDiscovered() && clientForDiscoveredMembers(config) == null) {
             discovered = new GroupDiscovery(config.grid(), grid, config.tls().raftTls()).await();
         }
         NodeStorage storage = NodeStorage.open(config, clock);
@@ -153,7 +153,7 @@ final class GridWiring implements AutoCloseable {
      * set up to look for an existing cluster in the grid before it bootstraps one.
      */
     @Nullable
-    RaftGroupClient group() throws IOException {
+    RaftGroupClient createRaftGroupClient() throws IOException {
         RaftGroupClient group = ClusterWiring.group(config);
         if (group != null && grid != null && !config.isDiscovered()) {
             Path dataFolder = config.persistence().dir();
@@ -166,7 +166,8 @@ final class GridWiring implements AutoCloseable {
      * Returns a client for the members in {@code cluster.nodes}, plus the members of any existing cluster that the node
      * has found in the grid.
      */
-    static RaftGroupClient configuredGroup(SynapConfig config, List<ClusterMember> configured) throws IOException {
+    static RaftGroupClient clientForConfiguredMembers(SynapConfig config, List<ClusterMember> configured)
+            throws IOException {
         Path dataFolder = config.persistence().dir();
         DiscoveredMembers joined = config.hasGrid() ? FounderDirectory.stored(dataFolder) : null;
         if (joined == null) {
@@ -181,8 +182,11 @@ final class GridWiring implements AutoCloseable {
         return group;
     }
 
-    /** The group that a discovered node has stored; null before its first start. */
-    static @Nullable RaftGroupClient discoveredGroup(SynapConfig config) throws IOException {
+    /**
+     * Returns a client for the members that discovery has stored in the data folder; null before the node's first
+     * start.
+     */
+    static @Nullable RaftGroupClient clientForDiscoveredMembers(SynapConfig config) throws IOException {
         DiscoveredMembers stored = DiscoveredMembers.read(config.persistence().dir());
         if (stored == null) {
             return null;
@@ -193,7 +197,7 @@ final class GridWiring implements AutoCloseable {
                             + "; use that name, or an empty folder (--data)"));
         }
         RaftGroupClient group = new RaftGroupClient(
-                stored.including(self(config)).members(), config.tls().raftTls());
+                stored.including(localMember(config)).members(), config.tls().raftTls());
         if (!stored.bootstraps()) {
             group.bootstrapGuard().forbid();
         }
@@ -207,9 +211,9 @@ final class GridWiring implements AutoCloseable {
     @Nullable
     PendingGroupRule createPendingGroupRule(DataNode node) throws IOException {
         if (hasNamedGroup() && (config.isDiscovered() || refreshFounderFlag(node))) {
-            pendingGroup = new PendingGroupRule(node);
+            pendingGroupRule = new PendingGroupRule(node);
         }
-        return pendingGroup;
+        return pendingGroupRule;
     }
 
     /**
@@ -222,7 +226,7 @@ final class GridWiring implements AutoCloseable {
         if (stored == null || !stored.bootstraps()) {
             return false;
         }
-        boolean canBeAdded = ShardGroupNameRegistry.canBeAdded(node);
+        boolean canBeAdded = ShardGroupNameRegistry.isEmptyStandaloneGroup(node);
         if (!canBeAdded) {
             storeConfiguredMembers(false);
         }
@@ -230,13 +234,13 @@ final class GridWiring implements AutoCloseable {
     }
 
     /** Whether the node refuses clients, because its group has not been added. */
-    boolean isPending() {
-        PendingGroupRule rule = pendingGroup;
+    boolean isGroupPending() {
+        PendingGroupRule rule = pendingGroupRule;
         return rule != null && !rule.isOpen();
     }
 
     /** The grid's failure message for the health check; empty if it works, still starts, or is not configured. */
-    String problem() {
+    String healthFailureMessage() {
         return grid == null || grid.status().failure().isEmpty() ? "" : "the grid does not run; the log says why";
     }
 

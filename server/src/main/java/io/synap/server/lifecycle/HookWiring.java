@@ -57,13 +57,13 @@ final class HookWiring {
                     settings,
                     callPermits,
                     metrics,
-                    loop.node().clock(),
+                    loop.node().wallClock(),
                     loop.vertx().getOrCreateContext());
             loop.commands().setAuthorizer(new HookNamespaceAuthorizer(loop.commands(), hookClient));
             return new SubscriptionTransport() {
                 @Override
                 public Future<Void> stop() {
-                    return hookClient.stop();
+                    return hookClient.whenDisconnectHooksFinish();
                 }
             };
         });

@@ -135,7 +135,7 @@ final class HttpWiring implements ServerAdmin {
     }
 
     /** The dependencies of all handlers. */
-    HandlerDependencies services(
+    HandlerDependencies createHandlerDependencies(
             AccessControl control,
             AccountAuthenticator accounts,
             RoomSubscriptionContext rooms,
@@ -168,7 +168,7 @@ final class HttpWiring implements ServerAdmin {
                 new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()));
     }
 
-    HttpApiServer.Setup setup(
+    HttpApiServer.Setup createServerSetup(
             HandlerDependencies handlerDependencies, ListenerTls tls, PeerTls peers, RequestTracer tracing)
             throws IOException {
         HttpConfig http = config.http();
@@ -182,17 +182,17 @@ final class HttpWiring implements ServerAdmin {
                 new CorsOriginGuard(http.origins(), http.serverNames(), http.isExposed()),
                 new TrustedProxies(http.trustedProxies()),
                 handlerDependencies,
-                limits(http),
+                httpLimits(http),
                 httpMetrics,
                 new CommandMetricsRecorder(commandMetrics, tracing),
                 new RequestIdGenerator(),
-                Stream.concat(subscriptionTransports().stream(), HookWiring.of(config, telemetry).stream())
+                Stream.concat(endpointFactories().stream(), HookWiring.of(config, telemetry).stream())
                         .toList(),
-                stallMillis());
+                stallTimeoutMillis());
     }
 
     /** Returns the factories of the per-event-loop endpoints: SSE, MCP, WebSocket and the OpenAPI document. */
-    private List<SubscriptionTransport.Factory> subscriptionTransports() {
+    private List<SubscriptionTransport.Factory> endpointFactories() {
         SseLimits sseLimits = sseLimits(config.sse());
         WebSocketSettings socketSettings = webSocketSettings(config.websocket());
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(socketSettings.buffersBytesMax());
@@ -214,7 +214,7 @@ final class HttpWiring implements ServerAdmin {
      * Returns the longer of the SSE and WebSocket timeouts for clients that stop reading; 0 (no timeout) if either is
      * 0.
      */
-    private long stallMillis() {
+    private long stallTimeoutMillis() {
         int sseSeconds = config.sse().stallSeconds();
         int webSocketSeconds = config.websocket().stallSeconds();
         return sseSeconds == 0 || webSocketSeconds == 0
@@ -237,7 +237,7 @@ final class HttpWiring implements ServerAdmin {
                 Boolean.getBoolean("synap.test.websocket.echo"));
     }
 
-    private static HttpLimits limits(HttpConfig http) {
+    private static HttpLimits httpLimits(HttpConfig http) {
         HttpLimits defaults = HttpLimits.DEFAULTS;
         return new HttpLimits(
                 Math.toIntExact(http.bodyBytesMax()),
@@ -280,7 +280,7 @@ final class HttpWiring implements ServerAdmin {
     /**
      * Evaluates a cluster node's readiness periodically, which keeps its grace periods up to date even without probes.
      */
-    void watchReadiness(Vertx vertx) {
+    void scheduleReadinessChecks(Vertx vertx) {
         ClusterReadiness watched = clusterReadiness;
         if (watched != null) {
             vertx.setPeriodic(ClusterReadiness.CHECK_MILLIS, _ -> watched.notReadyReason());
@@ -294,24 +294,24 @@ final class HttpWiring implements ServerAdmin {
         if (failure != null) {
             return new Readiness(false, "the operation log has failed");
         }
-        String problem = clusterReadiness == null ? null : clusterReadiness.notReadyReason();
+        String notReadyReason = clusterReadiness == null ? null : clusterReadiness.notReadyReason();
         // A leader also has the role LOADING during a leadership transfer, while its requests wait for the next leader.
         boolean mayBeTransferringLeadership =
-                clusterReadiness != null && storage.replicatedLog() != null && problem == null;
+                clusterReadiness != null && storage.replicatedLog() != null && notReadyReason == null;
         if (storage.node().role() == ReplicationRole.LOADING && !mayBeTransferringLeadership) {
             return new Readiness(false, "loading");
         }
-        if (problem != null) {
-            return new Readiness(false, problem);
+        if (notReadyReason != null) {
+            return new Readiness(false, notReadyReason);
         }
         // The node's shard group has not been added to the cluster yet.
-        if (grid.isPending()) {
+        if (grid.isGroupPending()) {
             return new Readiness(false, PendingGroupRule.REASON);
         }
         ShardGroupTopology groups = storage.node().groups();
         // The node runs on a copy of another shard group's data, such as a restored backup.
         if (groups.recognition().isCopy()) {
-            return new Readiness(groups.servesAny(), groups.describeCopy());
+            return new Readiness(groups.servesAny(), groups.describeRestoredCopy());
         }
         NodePersistence persistence = storage.persistence();
         if (persistence == null) {
@@ -321,8 +321,8 @@ final class HttpWiring implements ServerAdmin {
         if (waitedSeconds >= OperationLog.STALLED_SECONDS) {
             return new Readiness(true, "the log has been waiting for the disk for " + waitedSeconds + " seconds");
         }
-        LeaderTracker cluster = storage.node().leadership();
-        if (cluster != null && cluster.isLeaderUnreachable()) {
+        LeaderTracker leaderTracker = storage.node().leaderTracker();
+        if (leaderTracker != null && leaderTracker.isLeaderUnreachable()) {
             // Still ready: its requests wait for the next leader.
             return new Readiness(true, "this member does not hear the leader" + ClusterReadiness.RUNBOOK);
         }
@@ -333,7 +333,7 @@ final class HttpWiring implements ServerAdmin {
         }
         return persistence.snapshots().isFailing()
                 ? new Readiness(true, "snapshots keep failing; until one succeeds the log grows")
-                : new Readiness(true, grid.problem());
+                : new Readiness(true, grid.healthFailureMessage());
     }
 
     @Override
@@ -444,7 +444,7 @@ final class HttpWiring implements ServerAdmin {
                         "duration_micros", entry.micros(),
                         "arguments",
                                 entry.arguments().stream()
-                                        .map(BinaryNameEscaper::of)
+                                        .map(BinaryNameEscaper::escape)
                                         .toList(),
                         "addr", entry.address(),
                         "name", entry.clientName()))

@@ -18,7 +18,7 @@ record KeyspaceNotificationWiring(PubSubService pubSub, PubSubDispatcher dispatc
         EventLoop eventLoop = VertxInternals.eventLoop(vertx.getOrCreateContext());
         KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(pubSub, pubSub.dispatcher(eventLoop));
         KeyspaceNotificationPublisher notifier =
-                new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::synced, publisher);
+                new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::syncedPosition, publisher);
         node.onSynced(position -> notifier.wake());
         telemetry.add(families -> {
             families.counter(
@@ -40,7 +40,7 @@ record KeyspaceNotificationWiring(PubSubService pubSub, PubSubDispatcher dispatc
     @Override
     public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss) {
         if (dispatcher.hasSubscribers(channel)) {
-            var _ = dispatcher.publish(pubSub.serverNotification(channel, payload, domain, name, miss));
+            var _ = dispatcher.publish(pubSub.createServerNotification(channel, payload, domain, name, miss));
         }
     }
 }

@@ -79,7 +79,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static final long EXTERNAL_RECORD_BYTES_MAX = 64L << 20;
 
     private static final long SYNC_INTERVAL_MILLIS = 1000;
-    private static final int IMAGE_ATTEMPTS = 5;
+    private static final int SNAPSHOT_IMAGE_ATTEMPTS = 5;
 
     private final StorageEngine engine;
 
@@ -125,14 +125,15 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     static NodeStorage open(SynapConfig config, Clock clock) throws IOException {
         PersistenceConfig persistenceConfig = config.persistence();
         if (persistenceConfig.enabled()) {
-            ensureUsable(config);
+            checkStartupPreconditions(config);
         }
         SecureRandom random = new SecureRandom();
-        String primary = config.replication().follow().orElse("");
+        String configuredPrimary = config.replication().follow().orElse("");
         ReplicaOfState replicaOf = persistenceConfig.enabled()
-                ? ReplicaOfState.load(new DiskFileStore(), persistenceConfig.dir(), primary)
-                : new ReplicaOfState("", primary, /* replacesUnrelatedData= */ false, ShardSequenceVector.ZERO);
-        long hashSeed = hashSeed(config, random);
+                ? ReplicaOfState.load(new DiskFileStore(), persistenceConfig.dir(), configuredPrimary)
+                : new ReplicaOfState(
+                        "", configuredPrimary, /* replacesUnrelatedData= */ false, ShardSequenceVector.ZERO);
+        long hashSeed = loadOrCreateHashSeed(config, random);
         StorageEngine engine = new StorageEngine(
                 new EngineOptions(hashSeed, accessTrackingMode(config.memory().policy()), config.valueLimitBytes()));
         try {
@@ -153,11 +154,11 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                     persistence == null ? null : createReplicatedLog(config, replicaOf, persistence, engine);
             DataNode node = createNode(config, engine, persistence, replicatedLog, clock, random);
             if (persistence != null) {
-                persistReplicaState(config, persistence, replicaOf, engine);
+                promoteFormerReplicaAndPersistState(config, persistence, replicaOf, engine);
             }
             initMembership(config, node, replicaOf, random);
-            node.become(replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA);
-            watchFeatureLevel(node, persistence);
+            node.changeRole(replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA);
+            persistAndEnforceFeatureLevel(node, persistence);
             if (persistence == null) {
                 return new NodeStorage(
                         engine,
@@ -169,7 +170,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                         /* replicas= */ null);
             }
             HashSeed.write(new DiskFileStore(), persistenceConfig.dir(), hashSeed);
-            persistence.log().holds().setBytesMax(config.replication().logBytesMax());
+            persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             if (replicatedLog != null) {
                 // A snapshot may contain only writes that Raft has committed.
@@ -196,7 +197,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (config.cluster().enabled()) {
             LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
             leadership.links().setServesReads(config.cluster().reads() == ReadLocation.MEMBER);
-            node.joinCluster(leadership);
+            node.setLeaderTracker(leadership);
         } else if (replicaOf.isPrimary()) {
             // A standalone server may run on a restored copy of one shard group's data.
             ShardGroupScope.markStandaloneCopy(node);
@@ -236,7 +237,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Throws if the data folder does not match the configured role, has a newer data format, or if the log buffers
      * exceed direct memory.
      */
-    private static void ensureUsable(SynapConfig config) throws IOException {
+    private static void checkStartupPreconditions(SynapConfig config) throws IOException {
         PersistenceConfig persistenceConfig = config.persistence();
         if (!config.cluster().enabled() && AppliedIndex.isMember(persistenceConfig.dir())) {
             throw new IOException(persistenceConfig.dir()
@@ -254,7 +255,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Persists each change of the feature level (the version of the data format), and faults the node if this release
      * does not support the level.
      */
-    private static void watchFeatureLevel(DataNode node, @Nullable NodePersistence persistence) throws IOException {
+    private static void persistAndEnforceFeatureLevel(DataNode node, @Nullable NodePersistence persistence)
+            throws IOException {
         node.featureLevel().watch(level -> {
             try {
                 if (persistence != null) {
@@ -262,7 +264,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 }
                 FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, level);
             } catch (IOException e) {
-                var _ = node.fault(e);
+                var _ = node.failStop(e);
             }
         });
         Throwable failure = node.failure();
@@ -279,7 +281,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Returns the seed of the engine's key hashes: the stored one, or else a random one. The founding members of a
      * cluster derive the same seed.
      */
-    private static long hashSeed(SynapConfig config, RandomGenerator random) throws IOException {
+    private static long loadOrCreateHashSeed(SynapConfig config, RandomGenerator random) throws IOException {
         Path dataFolder = config.persistence().dir();
         if (!config.persistence().enabled()) {
             return random.nextLong();
@@ -316,7 +318,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         node.setTransactionLimit(TransactionSizeLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
         OffHeapMemberBuffer.raiseLimit(config.limits().transactionBytesMax());
         if (persistence != null) {
-            persistence.log().onFailure(node::fault);
+            persistence.log().onFailure(node::failStop);
             persistence.historyFiles().setOptions(historyOptions(config));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
             node.history().setStore(persistence.historyFiles());
@@ -329,7 +331,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Persists which primary the data folder replicates. A former replica is promoted, and gets its own replication
      * history.
      */
-    private static void persistReplicaState(
+    private static void promoteFormerReplicaAndPersistState(
             SynapConfig config, NodePersistence persistence, ReplicaOfState replicaOf, StorageEngine engine)
             throws IOException {
         DiskFileStore files = new DiskFileStore();
@@ -439,14 +441,14 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 config.persistence().snapshot().logBytes(),
                 TimeUnit.SECONDS.toMillis(config.persistence().snapshot().intervalSeconds()),
                 config.persistence().snapshot().bytesPerSecondMax(),
-                IMAGE_ATTEMPTS);
+                SNAPSHOT_IMAGE_ATTEMPTS);
     }
 
     /** Applies the settings that can change while the server runs. */
     void applySettings(SynapConfig config) {
         EvictionPolicy policy = config.memory().policy();
         if (accessTrackingMode(policy) != accessTrackingMode(node.budget().policy())) {
-            engine.trackAccess(accessTrackingMode(policy));
+            engine.setAccessTracking(accessTrackingMode(policy));
         }
         node.notifications().enable(config.pubsub().keyspaceEventFlags());
         node.budget().change(config.memoryLimitBytes(), policy);
@@ -454,7 +456,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence.snapshots().setOptions(snapshotOptions(config));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
             persistence.historyFiles().setOptions(historyOptions(config));
-            persistence.log().holds().setBytesMax(config.replication().logBytesMax());
+            persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
         }
     }
 

@@ -38,7 +38,7 @@ final class PerformanceWiring {
                                 ServerVersion.current(),
                                 environment.getOrDefault("SENTRY_ENVIRONMENT", "production"),
                                 config.cluster().enabled() ? config.cluster().node() : ""),
-                        node.clock()));
+                        node.wallClock()));
         sentry = reporter.orElse(null);
         reporter.ifPresent(sentryReporter -> telemetry.add(families -> families.counter(
                 "sentry_events_total",
@@ -55,7 +55,7 @@ final class PerformanceWiring {
                 config.metrics().enabled(),
                 probe,
                 node.records(),
-                node.clock(),
+                node.wallClock(),
                 report -> reporter.ifPresent(sentryReporter -> sentryReporter.alert(report)));
         monitor = started;
         telemetry.add(new PerformanceMetrics(started));

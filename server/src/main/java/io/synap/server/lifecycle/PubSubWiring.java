@@ -22,10 +22,10 @@ final class PubSubWiring {
                 Math.toIntExact(config.pubsub()
                         .messageBytesMax(config.limits(), Runtime.getRuntime().maxMemory())));
         PubSubService pubSub =
-                new PubSubService(limits, node.clock(), config.metrics().namesMax());
+                new PubSubService(limits, node.wallClock(), config.metrics().namesMax());
         telemetry.add(pubSub.metrics());
-        if (node.leadership() != null) {
-            PubSubRelay.connect(pubSub, node);
+        if (node.leaderTracker() != null) {
+            PubSubRelay.install(pubSub, node);
         }
         return pubSub;
     }

@@ -112,7 +112,7 @@ final class RespWiring implements RespAdminOperations {
         scripts.setLimits(
                 new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
         scripts.allowUndeclaredKeys(limits.undeclaredKeys());
-        LeaderTracker leadership = node.leadership();
+        LeaderTracker leadership = node.leaderTracker();
         if (leadership != null) {
             SwitchMasterPublisher.start(leadership, pubSub, sentinelName);
         }

@@ -41,10 +41,10 @@ record RoomWiring(RoomSubscriptionContext subscriptions, CompletionEventPublishe
         RoomSubscriberCounts subscriberCounts = new RoomSubscriberCounts();
         PresenceService presenceService = new PresenceService(
                 new PresenceLimits(presence.graceMillis(), presence.membersMax(), presence.roomsMax()),
-                storage.node().clock(),
+                storage.node().wallClock(),
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-        if (storage.node().leadership() != null) {
-            PresenceRelay.connect(presenceService, storage.node());
+        if (storage.node().leaderTracker() != null) {
+            PresenceRelay.install(presenceService, storage.node());
         }
         RoomSubscriptionContext subscriptions = new RoomSubscriptionContext(
                 subscriberCounts,
@@ -52,7 +52,7 @@ record RoomWiring(RoomSubscriptionContext subscriptions, CompletionEventPublishe
                 name -> OperationRequester.isResultRoom(name.toArray())
                         ? CompletionRoomSettings.ROOM_SETTINGS
                         : RoomSubscriptionContext.UNBOUNDED);
-        LeaderTracker leaderTracker = storage.node().leadership();
+        LeaderTracker leaderTracker = storage.node().leaderTracker();
         if (leaderTracker != null) {
             RoomSubscriberRelay.connect(subscriberCounts, storage.node());
             leaderTracker

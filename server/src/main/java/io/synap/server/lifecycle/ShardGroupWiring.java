@@ -49,7 +49,7 @@ record ShardGroupWiring(
         ShardGroupRpcClient rpcClient = rpcServer.rpcClient();
         DataNode node = rpcClient.node();
         AuthConfig auth = config.auth();
-        rpcServer.exchangeHints(grid);
+        rpcServer.startChangeNotifications(grid);
         shareState(rpcClient);
         rpcServer.setJoinCheck(ShardGroupAccountSync.start(accounts, auth.enabled(), rpcClient));
         if (!auth.enabled()) {
@@ -57,9 +57,9 @@ record ShardGroupWiring(
         }
         PubSubShardGroupBridge.connect(pubSub, rpcClient);
         audit.connect(rpcClient);
-        completions.connect(rpcClient);
+        completions.enableForwarding(rpcClient);
         KeyspaceScatterGather.registerRpcHandlers(rpcClient);
-        SharedTopicCoordinator.connect(rpcClient, HttpWiring.topicLimits(config));
+        SharedTopicCoordinator.start(rpcClient, HttpWiring.topicLimits(config));
         RemotePartitionReader.serve(rpcClient);
         for (ScatterGatherListing listing : List.of(
                 QueueHandlerRegistry.QUEUES,
@@ -77,8 +77,8 @@ record ShardGroupWiring(
     void shareState(ShardGroupRpcClient rpcClient) {
         GlobalStateSync sync = new GlobalStateSync(rpcClient);
         TokenSecretSync.connect(accounts, AccountWiring.generatedSecret(config), sync);
-        settings.connect(sync);
-        libraries.connect(sync);
+        settings.startReplicating(sync);
+        libraries.enableShardGroupSync(sync);
         sync.start();
     }
 

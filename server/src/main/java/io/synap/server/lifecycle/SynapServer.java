@@ -73,10 +73,10 @@ import org.slf4j.LoggerFactory;
 public final class SynapServer {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
 
-    private final ClusterStrategy strategy;
+    private final ClusterStrategy clusterStrategy;
     private final SynapConfig config;
     private final NodeStorage storage;
-    private final ExpirySweeper expiry;
+    private final ExpirySweeper expirySweeper;
     private final ChangeFeed changeFeed;
     private final Vertx vertx;
     private final LiveSettings liveSettings;
@@ -103,7 +103,7 @@ public final class SynapServer {
     private @Nullable ReplicationService replication;
 
     /** The handle that stops the cluster components; null outside a cluster. */
-    private @Nullable AutoCloseable membership;
+    private @Nullable AutoCloseable clusterComponents;
 
     private int respPort;
     private volatile boolean restartRequested;
@@ -122,16 +122,16 @@ public final class SynapServer {
             TracingWiring tracing,
             GridWiring grid,
             NodeStorage storage,
-            ClusterStrategy strategy) {
+            ClusterStrategy clusterStrategy) {
         this.grid = grid;
-        this.strategy = strategy;
+        this.clusterStrategy = clusterStrategy;
         this.liveSettings = new LiveSettings(loaded);
         this.tracing = tracing;
         SynapConfig config = loaded.config();
         this.config = config;
         this.tls = tls;
         this.storage = storage;
-        this.expiry = new ExpirySweeper(
+        this.expirySweeper = new ExpirySweeper(
                 storage.node(),
                 config.expiry().intervalMillis(),
                 config.expiry().batch());
@@ -173,21 +173,22 @@ public final class SynapServer {
 
     /** Like {@link #start(SynapConfig)}, with settings that {@link #reload} can read again. */
     public static SynapServer start(LoadedConfig loaded) throws IOException {
-        return startOrRepair(loaded, ClusterStrategy.DEFAULT);
+        return startQuarantiningDamagedData(loaded, ClusterStrategy.DEFAULT);
     }
 
     /** Starts the server. A member or replica with damaged data quarantines it, and starts again for a full sync. */
-    static SynapServer startOrRepair(LoadedConfig loaded, ClusterStrategy strategy) throws IOException {
+    static SynapServer startQuarantiningDamagedData(LoadedConfig loaded, ClusterStrategy clusterStrategy)
+            throws IOException {
         Clock clock = Clock.systemUTC();
         try {
-            return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
+            return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), clusterStrategy);
         } catch (IOException | CompletionException e) {
             if (!ClusterWiring.quarantineDamagedData(loaded.config(), e, clock)
                     && !ReplicationWiring.quarantineDamagedData(loaded.config(), e, clock)) {
                 throw e;
             }
         }
-        return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
+        return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), clusterStrategy);
     }
 
     static SynapServer start(LoadedConfig loaded, Clock clock, List<AccessControl.Rule> rules, TracingWiring tracing)
@@ -201,17 +202,17 @@ public final class SynapServer {
             Clock clock,
             List<AccessControl.Rule> rules,
             TracingWiring tracing,
-            ClusterStrategy strategy)
+            ClusterStrategy clusterStrategy)
             throws IOException {
         SynapServer server;
         try {
-            server = create(loaded, clock, tracing, strategy);
+            server = create(loaded, clock, tracing, clusterStrategy);
         } catch (Throwable e) {
             tracing.close();
             throw e;
         }
         try {
-            server.open(clock, rules);
+            server.startComponents(clock, rules);
             return server;
         } catch (Throwable e) {
             server.close();
@@ -219,15 +220,16 @@ public final class SynapServer {
         }
     }
 
-    private static SynapServer create(LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterStrategy strategy)
+    private static SynapServer create(
+            LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterStrategy clusterStrategy)
             throws IOException {
         EventLoopFactory.ensureCapacity(loaded.config());
         TlsWiring tls = TlsWiring.load(loaded.config().tls());
-        GridWiring grid = GridWiring.start(loaded.config(), strategy.transports());
+        GridWiring grid = GridWiring.start(loaded.config(), clusterStrategy.transports());
         NodeStorage storage = null;
         try {
             storage = grid.openStorage(clock);
-            return new SynapServer(loaded, tls, tracing, grid, storage, strategy);
+            return new SynapServer(loaded, tls, tracing, grid, storage, clusterStrategy);
         } catch (Throwable e) {
             grid.close();
             if (storage != null) {
@@ -247,12 +249,12 @@ public final class SynapServer {
         AccountWiring.check(config);
         LoggingSetup.check(config.logging());
         var _ = ReplicationWiring.secret(config.replication());
-        GridWiring.check(config);
+        GridWiring.validateSecret(config);
         var _ = ClusterWiring.group(config);
         var _ = PerformanceWiring.dsn(config.performance(), System.getenv());
     }
 
-    private void open(Clock clock, List<AccessControl.Rule> rules) throws IOException {
+    private void startComponents(Clock clock, List<AccessControl.Rule> rules) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("the start was interrupted");
         }
@@ -264,8 +266,8 @@ public final class SynapServer {
         AccountAuthenticator authenticator = AccountWiring.open(config, storage.node(), auditLog, clock);
         accounts = authenticator;
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
-        AdminOperations operations =
-                new AdminOperations(storage, expiry, rooms.completions(), stopRequested::countDown, liveSettings);
+        AdminOperations operations = new AdminOperations(
+                storage, expirySweeper, rooms.completions(), stopRequested::countDown, liveSettings);
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
         ReplicationService replicationService = ReplicationWiring.create(
@@ -279,7 +281,7 @@ public final class SynapServer {
         ReplicatedSettingsStore settings = new ReplicatedSettingsStore(storage.node(), liveSettings);
         resp = respServer;
         openResp(respServer);
-        RaftGroupClient group = grid.group();
+        RaftGroupClient group = grid.createRaftGroupClient();
         HttpWiring wiring = new HttpWiring(
                 config,
                 storage,
@@ -292,8 +294,8 @@ public final class SynapServer {
                 replicationService,
                 group,
                 grid);
-        wiring.watchReadiness(vertx);
-        handlerDependencies = wiring.services(
+        wiring.scheduleReadinessChecks(vertx);
+        handlerDependencies = wiring.createHandlerDependencies(
                 control, authenticator, rooms.subscriptions(), rooms.completions(), extensions.host(), monitor);
         extensions.open(handlerDependencies, auditLog, vertx, group != null);
         if (config.http().enabled()) {
@@ -338,7 +340,8 @@ public final class SynapServer {
     private void joinCluster(
             RaftGroupClient group, ReplicationService replicationService, ShardGroupWiring shardGroupWiring)
             throws IOException {
-        membership = strategy.joinStrategy()
+        clusterComponents = clusterStrategy
+                .joinStrategy()
                 .join(
                         config,
                         group,
@@ -353,7 +356,8 @@ public final class SynapServer {
     private void openHttp(HttpWiring wiring, HandlerDependencies dependencies) throws IOException {
         PeerTls peers = config.tls().http() ? tls.peers() : PeerTls.NONE;
         http = TransportLifecycle.await(
-                HttpApiServer.start(vertx, wiring.setup(dependencies, tls.http(), peers, tracing.tracing())),
+                HttpApiServer.start(
+                        vertx, wiring.createServerSetup(dependencies, tls.http(), peers, tracing.tracing())),
                 "http",
                 config.http().host(),
                 config.http().port());
@@ -363,7 +367,7 @@ public final class SynapServer {
     private void registerMetrics() {
         telemetry.add(commandMetrics);
         telemetry.add(respMetrics);
-        NodeMetricsWiring.register(telemetry, storage, expiry, changeFeed, commandMetrics, vertx);
+        NodeMetricsWiring.register(telemetry, storage, expirySweeper, changeFeed, commandMetrics, vertx);
         KeyspaceNotificationWiring.start(storage.node(), pubSub, vertx, telemetry);
         rooms.registerMetrics(
                 storage, telemetry, commandMetrics, config.metrics().namesMax());
@@ -398,7 +402,7 @@ public final class SynapServer {
                 "replication.port",
                 Objects.requireNonNull(replication).port()));
         boundPorts.values().removeIf(port -> port == 0);
-        return startOrRepair(liveSettings.localConfigWith(boundPorts), strategy);
+        return startQuarantiningDamagedData(liveSettings.localConfigWith(boundPorts), clusterStrategy);
     }
 
     /**
@@ -430,7 +434,7 @@ public final class SynapServer {
         return endpoint.newTransport();
     }
 
-    private synchronized void closeEmbedded() {
+    private synchronized void markClosedAndCloseEmbedded() {
         closed = true;
         EmbeddedEndpoint endpoint = embedded;
         if (endpoint != null) {
@@ -514,13 +518,13 @@ public final class SynapServer {
         }
         extensions.close();
         if (replication != null) {
-            replication.stopFollowing();
+            replication.closePrimaryLinkAndRepair();
         }
-        clean &= ClusterWiring.leave(membership);
+        clean &= ClusterWiring.leave(clusterComponents);
         changeFeed.close();
 
         boolean transportsStopped = TransportLifecycle.stop("resp", resp == null ? null : resp.stop());
-        closeEmbedded();
+        markClosedAndCloseEmbedded();
         transportsStopped &= TransportLifecycle.stop("http", http == null ? null : http.stop());
         tls.close();
         accessControlWiring.close();
@@ -532,7 +536,7 @@ public final class SynapServer {
         if (audit != null) {
             audit.close();
         }
-        expiry.close();
+        expirySweeper.close();
         storage.stopSealing();
         // Replication stops after all writers, so that replicas receive every acknowledged write.
         transportsStopped &= TransportLifecycle.stop("replication", replication == null ? null : replication.stop());

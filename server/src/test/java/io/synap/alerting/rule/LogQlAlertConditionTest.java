@@ -49,7 +49,7 @@ class LogQlAlertConditionTest {
                 new AlertNotificationPolicy(project, "r", "r", "info", new TreeMap<>(), List.of(), 0, 0);
         return server
                 .extensions()
-                .runtime()
+                .getOrStartRuntime()
                 .get(AlertService.class)
                 .createCondition(new AlertRule(policy, spec, 0, true, 0, 0, 0, 0))
                 .evaluate(new AlertCondition.EvaluationContext(

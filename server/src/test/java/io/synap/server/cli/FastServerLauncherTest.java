@@ -49,7 +49,8 @@ final class FastServerLauncherTest {
     }
 
     @Test
-    void warnsAboutAMisnamedConfigFileAndAboutClusterNodesSetWhileClusteringIsOff(@TempDir Path folder) throws IOException {
+    void warnsAboutAMisnamedConfigFileAndAboutClusterNodesSetWhileClusteringIsOff(@TempDir Path folder)
+            throws IOException {
         ConfigSource source = new ConfigSource(null, Map.of(), List.of("cluster.nodes=[n1@127.0.0.1:15700]"));
         Files.createFile(folder.resolve("config.yaml"));
 

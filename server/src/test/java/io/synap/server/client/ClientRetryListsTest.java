@@ -40,18 +40,19 @@ final class ClientRetryListsTest {
     }
 
     private static void assertSafe(Function<String, Set<String>> lists) {
-        assertThat(lists.apply("NUMBERED")).isEqualTo(namesOf(command -> command.retry() == RetrySafety.IN_SESSION));
+        assertThat(lists.apply("NUMBERED"))
+                .isEqualTo(namesOf(command -> command.retrySafety() == RetrySafety.IN_SESSION));
         assertThat(lists.apply("READS")).contains("kv.get").isSubsetOf(namesOf(command -> !command.writes()));
         // Workers retry the report of a job, although its descriptor does not ask clients to.
         assertThat(lists.apply("IDEMPOTENT"))
                 .contains("queue.create")
-                .isSubsetOf(namesOf(command ->
-                        command.retry() == RetrySafety.FREELY || command.name().equals("jobs.report")));
+                .isSubsetOf(namesOf(command -> command.retrySafety() == RetrySafety.FREELY
+                        || command.name().equals("jobs.report")));
     }
 
     private static Set<String> namesOf(Predicate<CommandSpec> filter) {
         return CommandCatalogue.ALL.stream()
-                .filter(CommandSpec::isNamed)
+                .filter(CommandSpec::isCallableByName)
                 .filter(filter)
                 .map(CommandSpec::name)
                 .collect(toSet());

@@ -82,7 +82,8 @@ final class OrderedWorkerStartTest {
 
     @ParameterizedTest
     @CsvSource({"next,nothing,e2", "last,nothing,e1 e2", "next,rebalance,e2", "next,reset,e0 e1 e2"})
-    void consumerProcessesNoEventUntilCommittingItsInitialOffsetSucceeds(String start, String meanwhile, String expected) {
+    void consumerProcessesNoEventUntilCommittingItsInitialOffsetSucceeds(
+            String start, String meanwhile, String expected) {
         String group = start + "-" + meanwhile;
         client.topics().blocking().create(group, 1);
         client.groups().blocking().create(group, GroupSettings.ofTopic(group));

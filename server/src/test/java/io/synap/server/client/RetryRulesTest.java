@@ -37,7 +37,7 @@ class RetryRulesTest {
         }
         assertThat(commands).hasSizeGreaterThan(80);
         assertThat(commands).allSatisfy(command -> {
-            RetrySafety allowed = CommandCatalogue.get(command.name()).retry();
+            RetrySafety allowed = CommandCatalogue.get(command.name()).retrySafety();
             if (CommandCatalogue.get(command.name()).writes() && !command.isOrdered()) {
                 // A membership that is renewed too late expires again.
                 assertThat(command.name()).isIn("group.join", "group.heartbeat");

@@ -130,9 +130,9 @@ final class ConfigDocsGenerator {
 
     private static Map<String, String> redisNames() {
         return RedisConfigParameter.all().values().stream()
-                .filter(RedisConfigParameter.Live.class::isInstance)
-                .map(RedisConfigParameter.Live.class::cast)
-                .collect(Collectors.toMap(RedisConfigParameter.Live::path, RedisConfigParameter.Live::name));
+                .filter(RedisConfigParameter.Writable.class::isInstance)
+                .map(RedisConfigParameter.Writable.class::cast)
+                .collect(Collectors.toMap(RedisConfigParameter.Writable::path, RedisConfigParameter.Writable::name));
     }
 
     private static boolean isIn(String section, SettingDefinition setting) {

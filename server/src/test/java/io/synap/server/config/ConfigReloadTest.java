@@ -76,7 +76,7 @@ class ConfigReloadTest {
     @Test
     void reloadOverridesEarlierConfigSet() {
         LiveSettings liveSettings = start();
-        liveSettings.change(Map.of("logging.level", "trace"));
+        liveSettings.applyLocally(Map.of("logging.level", "trace"));
         assertThat(source(liveSettings, "logging.level")).isEqualTo("CONFIG SET");
         assertThat(liveSettings.reload())
                 .containsExactly(new LiveSettings.ReloadedSetting("logging.level", "warn", true));
@@ -85,7 +85,7 @@ class ConfigReloadTest {
     @Test
     void reloadUpdatesTheReportedLineNumberOfASettingThatMovedInTheFile() throws IOException {
         LiveSettings liveSettings = start();
-        liveSettings.change(Map.of("logging.level", "warn"));
+        liveSettings.applyLocally(Map.of("logging.level", "warn"));
         Files.writeString(file, "\n\nhttp: {port: 1}\nlogging: {level: warn}\n");
         assertThat(liveSettings.reload()).isEmpty();
         assertThat(source(liveSettings, "http.port")).endsWith("c.yml:3:14");
@@ -96,7 +96,7 @@ class ConfigReloadTest {
     @Test
     void listenersReceiveConcurrentSettingChangesInTheOrderTheyWereApplied() throws InterruptedException {
         LiveSettings liveSettings = start();
-        Thread other = Thread.ofPlatform().unstarted(() -> liveSettings.change(Map.of("logging.level", "error")));
+        Thread other = Thread.ofPlatform().unstarted(() -> liveSettings.applyLocally(Map.of("logging.level", "error")));
         List<LogLevel> heard = new ArrayList<>();
         liveSettings.onChange(changed -> {
             if (other.getState() == Thread.State.NEW) {
@@ -107,7 +107,7 @@ class ConfigReloadTest {
             }
         });
         liveSettings.onChange(changed -> heard.add(changed.logging().level()));
-        liveSettings.change(Map.of("logging.level", "debug"));
+        liveSettings.applyLocally(Map.of("logging.level", "debug"));
         other.join();
         assertThat(heard).containsExactly(LogLevel.DEBUG, LogLevel.ERROR);
     }
@@ -126,11 +126,11 @@ class ConfigReloadTest {
     void settingChangeNotYetReplicatedSurvivesInProcessRestart() {
         LiveSettings member = new LiveSettings(SynapConfig.load(
                 null, Map.of(), List.of("cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:15701]")));
-        member.change(Map.of("resp.idle_timeout_seconds", "700"));
+        member.applyLocally(Map.of("resp.idle_timeout_seconds", "700"));
 
         LiveSettings restarted = new LiveSettings(member.localConfigWith(Map.of()));
 
-        assertThat(restarted.pending()).isEqualTo(member.pending());
+        assertThat(restarted.pendingChanges()).isEqualTo(member.pendingChanges());
         assertThat(restarted.config().resp()).isEqualTo(member.config().resp());
     }
 }

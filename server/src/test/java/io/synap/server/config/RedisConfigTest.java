@@ -152,8 +152,8 @@ class RedisConfigTest {
                 .map(SettingDefinition::path)
                 .toList();
         assertThat(RedisConfigParameter.all().values())
-                .filteredOn(RedisConfigParameter.Live.class::isInstance)
-                .extracting(parameter -> ((RedisConfigParameter.Live) parameter).path())
+                .filteredOn(RedisConfigParameter.Writable.class::isInstance)
+                .extracting(parameter -> ((RedisConfigParameter.Writable) parameter).path())
                 .containsExactlyInAnyOrderElementsOf(live);
     }
 }

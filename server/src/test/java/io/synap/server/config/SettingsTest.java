@@ -276,10 +276,10 @@ class SettingsTest {
         LiveSettings liveSettings = new LiveSettings(DEFAULTS);
         Map<String, String> change = Map.of(setting.path(), other(setting));
         if (setting.live()) {
-            liveSettings.change(change);
+            liveSettings.applyLocally(change);
             assertChanged(setting, liveSettings.config());
         } else {
-            assertThat(ConfigErrorsTest.problems(() -> liveSettings.change(change)))
+            assertThat(ConfigErrorsTest.problems(() -> liveSettings.applyLocally(change)))
                     .containsExactly(setting.path() + ": cannot change while the server runs");
         }
     }

@@ -271,6 +271,6 @@ public final class LogServerFixture implements AutoCloseable {
 
     /** A service of an extension, its settings or its counters. */
     public <T> T component(Class<T> type) {
-        return extensions().runtime().get(type);
+        return extensions().getOrStartRuntime().get(type);
     }
 }

@@ -24,7 +24,7 @@ public record StubLogCommand(CommandSpec command, String path) {
             Field handlers = ExtensionRuntime.class.getDeclaredField("handlers");
             handlers.setAccessible(true);
             ((Map<CommandSpec, ExtensionHandler>)
-                            handlers.get(server.extensions().runtime()))
+                            handlers.get(server.extensions().getOrStartRuntime()))
                     .put(command, handler);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("ExtensionRuntime has no field with its handlers", e);

@@ -72,7 +72,7 @@ class CommandPermissionTest {
     void denyAllRuleRejectsEveryEmbeddedClientCommand() {
         try (SynapClient client = SynapClient.over(server.transport(), new ClientOptions())) {
             for (CommandSpec spec : CommandCatalogue.ALL) {
-                if (spec.isNamed()) {
+                if (spec.isCallableByName()) {
                     assertThat(client.command(spec.name(), new Arguments()))
                             .as(spec.name())
                             .failsWithin(Duration.ofSeconds(10))

@@ -38,7 +38,7 @@ public final class InMemoryGrid implements AutoCloseable {
 
     /** Starts a server on this grid; it needs the {@link #settings}. */
     public SynapServer start(SynapConfig config) throws IOException {
-        return SynapServer.startOrRepair(
+        return SynapServer.startQuarantiningDamagedData(
                 LoadedConfig.of(config), new ClusterStrategy(ClusterWiring::join, (_, self) -> new Member(self)));
     }
 

@@ -51,7 +51,7 @@ class LockedShardTest {
 
     /** Increments {held}n when it begins and when it ends. */
     private static final class Hold implements AutoCloseable {
-        private final ShardAccessor access = node.newAccess();
+        private final ShardAccessor access = node.newAccessor();
         private final NativeByteString key = new NativeByteString().set("{held}n");
         private final ShardTransaction transaction;
 
@@ -151,8 +151,8 @@ class LockedShardTest {
     @Test
     void lockOnTheDestinationShardDoesNotBlockBuildingALargeSetToStoreThere() {
         int count = CollectionReplacement.STAGED_ITEMS_MIN;
-        ShardAccessor access = node.newAccess();
-        access.coalesceWakeUpsOn(Runnable::run);
+        ShardAccessor access = node.newAccessor();
+        access.bindToEventLoop(Runnable::run);
         NativeByteString member = new NativeByteString();
         PrimitiveIterator.OfInt numbers = IntStream.range(0, count).iterator();
         var target =
@@ -236,7 +236,7 @@ class LockedShardTest {
         try (TestHttpClient http = new TestHttpClient();
                 Stream<String> events = http.lines(TestRequest.to(live));
                 RespClient read = sent("XREAD", "BLOCK", "0", "STREAMS", "{held}room", "1-1")) {
-            Eventually.until(() -> node.waiters().count(SHARD) == 2);
+            Eventually.until(() -> node.waiters().waiterCount(SHARD) == 2);
             try (Hold hold = new Hold(0)) {
                 hold.access.resume(hold.transaction);
                 var rooms = new OperationBatch();

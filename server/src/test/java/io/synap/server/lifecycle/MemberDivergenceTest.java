@@ -115,7 +115,7 @@ final class MemberDivergenceTest {
             Shard shard = storage(name).engine().shard(index);
             shard.lock();
             try {
-                long value = KeyValueEntry.value(shard.scanner().random(index, 0));
+                long value = KeyValueEntry.value(shard.scanner().randomEntry(index, 0));
                 RawMemory.putByte(value, (byte) (RawMemory.getByte(value) ^ 1));
             } finally {
                 shard.unlock();
@@ -184,13 +184,13 @@ final class MemberDivergenceTest {
         assertThat(loaded).isEqualTo(before);
         assertThat(names.stream()
                         .skip(1)
-                        .map(each -> Objects.requireNonNull(storage(each).node().leadership())
+                        .map(each -> Objects.requireNonNull(storage(each).node().leaderTracker())
                                 .hasLeaderContact()))
                 .as("answers reads by itself")
                 .containsOnly(false);
         assertThat(names.stream()
                         .skip(1)
-                        .map(each -> Objects.requireNonNull(storage(each).node().leadership())
+                        .map(each -> Objects.requireNonNull(storage(each).node().leaderTracker())
                                 .links()))
                 .allMatch(links -> links.isCutOff() && !links.servesReads());
     }

@@ -114,12 +114,12 @@ public final class ServerInternals {
                             DataNode node = storage.node();
                             // As a member does, see Membership.
                             log.onStepDown(reason -> Thread.ofVirtual().start(() -> {
-                                node.become(ReplicationRole.LOADING);
+                                node.changeRole(ReplicationRole.LOADING);
                                 restart.run();
                             }));
                             DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
                             node.featureLevel().confirm(FeatureLevel.MAX);
-                            node.become(ReplicationRole.PRIMARY);
+                            node.changeRole(ReplicationRole.PRIMARY);
                             return majority;
                         }));
     }

@@ -93,7 +93,7 @@ final class ServerRoleTest {
 
     private TestServer startReplica(String... sets) throws IOException {
         TestServer server = startLoading(sets);
-        server.node().become(ReplicationRole.REPLICA);
+        server.node().changeRole(ReplicationRole.REPLICA);
         return server;
     }
 
@@ -126,7 +126,7 @@ final class ServerRoleTest {
             for (ReplicationRole role :
                     List.of(ReplicationRole.LOADING, ReplicationRole.REPLICA, ReplicationRole.PRIMARY)) {
                 if (role != ReplicationRole.LOADING) {
-                    server.node().become(role);
+                    server.node().changeRole(role);
                 }
                 for (CommandSpec spec : CommandCatalogue.ALL) {
                     if (!spec.redisName().isEmpty() && !CHANGE_ROLE.contains(spec.redisName())) {
@@ -161,7 +161,7 @@ final class ServerRoleTest {
 
     private static void askCommands(SynapClient client, ReplicationRole role, List<String> wrong) throws Exception {
         for (CommandSpec spec : CommandCatalogue.ALL) {
-            if (spec.isNamed() && !CHANGE_ROLE.contains(spec.name())) {
+            if (spec.isCallableByName() && !CHANGE_ROLE.contains(spec.name())) {
                 String answer = client.command(spec.name(), new Arguments())
                         .handle((result, failure) -> String.valueOf(failure))
                         .toCompletableFuture()
@@ -203,7 +203,7 @@ final class ServerRoleTest {
                     .isEqualTo(503);
             assertThat(http.ask(server, "GET /api/v1/info").has("server")).isTrue();
             assertThat(http.ask(server, "GET /metrics").textValue()).contains("synap_");
-            server.node().become(ReplicationRole.REPLICA);
+            server.node().changeRole(ReplicationRole.REPLICA);
             assertThat(http.ask(server, "GET /health").toString()).endsWith("\"ready\":true}");
         }
     }
@@ -240,7 +240,7 @@ final class ServerRoleTest {
             client.send("XREAD", "BLOCK", "0", "STREAMS", "room", "$");
             client.flush();
             int shard = HashSlots.shardOf(room.toArray());
-            Eventually.until(() -> replica.node().waiters().count(shard) == 1);
+            Eventually.until(() -> replica.node().waiters().waiterCount(shard) == 1);
             NewEvent event = new NewEvent(
                     new EventId(EventId.Kind.AUTOMATIC, 0, 0),
                     List.of(new Field(Bytes.utf8("field"), Bytes.utf8("value"))));

@@ -38,17 +38,17 @@ final class SpareFsyncTest {
             assertThat(spare.replicatedLog()).isNull();
             OperationLog log = Objects.requireNonNull(spare.persistence()).log();
             // Stands for a replicated write.
-            spare.node().become(ReplicationRole.REPLICA);
-            spare.node().become(ReplicationRole.PRIMARY);
+            spare.node().changeRole(ReplicationRole.REPLICA);
+            spare.node().changeRole(ReplicationRole.PRIMARY);
             OperationBatch batch = new OperationBatch();
             batch.add(new KvOperation.Increment(Bytes.utf8("n"), 1));
-            ShardAccessor access = spare.node().newAccess();
-            access.tick();
+            ShardAccessor access = spare.node().newAccessor();
+            access.refreshClockAndBudget();
             access.write(batch.operation(0), ShardAccessor.noSink());
             access.endBatch();
             Eventually.until(() -> log.written() == log.appended());
 
-            assertThat(log.readableEnd().isAfter(log.storedSynced()))
+            assertThat(log.pollReadableEnd().isAfter(log.syncedFilePosition()))
                     .as("unsynced records are readable")
                     .isFalse();
         }

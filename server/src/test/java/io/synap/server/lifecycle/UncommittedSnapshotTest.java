@@ -56,11 +56,11 @@ final class UncommittedSnapshotTest {
         byte[] increment(long term, long by) throws InterruptedException {
             BlockingQueue<byte[]> proposed = new LinkedBlockingQueue<>(10);
             log.becomeLeader(term, proposed::add);
-            storage.node().become(ReplicationRole.PRIMARY);
+            storage.node().changeRole(ReplicationRole.PRIMARY);
             OperationBatch batch = new OperationBatch();
             batch.add(new KvOperation.Increment(Bytes.utf8("n"), by));
-            ShardAccessor access = storage.node().newAccess();
-            access.tick();
+            ShardAccessor access = storage.node().newAccessor();
+            access.refreshClockAndBudget();
             access.write(batch.operation(0), ShardAccessor.noSink());
             access.endBatch();
             return Objects.requireNonNull(proposed.poll(20, TimeUnit.SECONDS));
@@ -92,7 +92,7 @@ final class UncommittedSnapshotTest {
     void snapshotCompletesOnlyAfterPendingOperationCommits() throws Exception {
         try (Member leader = new Member(folder)) {
             byte[] entry = leader.increment(1, 1);
-            CompletableFuture<SnapshotInfo> snapshot = leader.kept.snapshots().snapshotNow();
+            CompletableFuture<SnapshotInfo> snapshot = leader.kept.snapshots().requestSnapshot();
             assertWaits(snapshot);
 
             leader.agree(1, entry);
@@ -122,7 +122,7 @@ final class UncommittedSnapshotTest {
         try (Member former = new Member(folder.resolve("former"));
                 Member next = new Member(folder.resolve("next"))) {
             var _ = former.increment(1, 1);
-            CompletableFuture<SnapshotInfo> snapshot = former.kept.snapshots().snapshotNow();
+            CompletableFuture<SnapshotInfo> snapshot = former.kept.snapshots().requestSnapshot();
 
             former.agree(2, next.increment(2, 5));
 

@@ -92,7 +92,7 @@ public final class ThreeVoterCluster extends TestCluster {
     }
 
     public LeaderTracker tracker(String name) {
-        return Objects.requireNonNull(node(name).leadership());
+        return Objects.requireNonNull(node(name).leaderTracker());
     }
 
     /** Waits until all other nodes are linked to one leader. */

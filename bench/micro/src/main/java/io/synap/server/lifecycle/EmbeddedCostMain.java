@@ -90,12 +90,12 @@ final class EmbeddedCostMain {
      * batch of its own, from {@code tick()} to {@code endBatch()}.
      */
     private IntConsumer engineSet(int bytes) {
-        ShardAccessor access = server.storage().node().newAccess();
+        ShardAccessor access = server.storage().node().newAccessor();
         KvService kvService = new KvService(access);
         NativeByteString value = new NativeByteString().set(new byte[bytes]);
         NativeByteString[] keys = nativeKeys();
         return i -> {
-            access.tick();
+            access.refreshClockAndBudget();
             var _ = kvService.set(
                     keys[i], value, /* flags= */ 0, /* deadline= */ 0, /* version= */ 0, ShardAccessor.noSink());
             access.endBatch();
@@ -103,11 +103,11 @@ final class EmbeddedCostMain {
     }
 
     private IntConsumer engineGet(int bytes) {
-        ShardAccessor access = server.storage().node().newAccess();
+        ShardAccessor access = server.storage().node().newAccessor();
         NativeByteString[] keys = nativeKeys();
         long[] sum = new long[1];
         return i -> {
-            access.tick();
+            access.refreshClockAndBudget();
             // Returns the off-heap address of the entry, which is valid until close().
             long entry = access.openEntry(keys[i].address(), keys[i].length());
             try {

@@ -155,7 +155,7 @@ public final class AlertRuleDescriptors {
             string("id", "The id of the notification, which is the same for all channels and attempts."),
             string("type", "One of alert.firing, alert.resolved and alert.test."),
             string("timestamp", "The time of the evaluation, in ISO 8601.")
-                    .canonically("time_ms", Format.ISO_8601, "The time of the evaluation."),
+                    .withCanonicalName("time_ms", Format.ISO_8601, "The time of the evaluation."),
             field("data", NOTIFICATION_DATA_TYPE, "The rule and its alerts."));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
@@ -164,29 +164,29 @@ public final class AlertRuleDescriptors {
                     "logs.create_alert_rule", "Creates an alert rule.")
             .takes(ID, TYPE, RULE_SETTINGS)
             .returns(ALERT_RULE_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/alerts/rules").status(201));
+            .route(CommandRoute.post(PROJECT_PATH + "/alerts/rules").withStatus(201));
     public static final CommandSpec LIST_ALERT_RULES = ALL.read(
                     "logs.list_alert_rules", "Lists the alert rules of a project.")
             .takes(
                     filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, LogCommandFields.CREATED_MS),
                     LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ALERT_RULE_TYPE, "The rules."))
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts/rules"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts/rules"));
     public static final CommandSpec GET_ALERT_RULE = ALL.read(
                     "logs.get_alert_rule", "Shows an alert rule with its state.")
             .takes(ID)
             .returns(ALERT_RULE_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts/rules/{id}"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec UPDATE_ALERT_RULE = ALL.configure(
                     "logs.update_alert_rule", "Updates the given settings of an alert rule.")
             .takes(ID, optional(TYPE), RULE_SETTINGS)
             .returns(ALERT_RULE_TYPE)
-            .at(CommandRoute.put(PROJECT_PATH + "/alerts/rules/{id}"));
+            .route(CommandRoute.put(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec DELETE_ALERT_RULE = ALL.configure(
                     "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
             .takes(ID)
             .returns(ID, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/rules/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec TRY_ALERT_RULE = ALL.read(
                     "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
             .takes(optional(ID, TYPE), RULE_SETTINGS)
@@ -201,14 +201,14 @@ public final class AlertRuleDescriptors {
                     flag(
                             "partial",
                             "Whether records were omitted, because the time was up or they are not processed yet."))
-            .at(CommandRoute.post(PROJECT_PATH + "/alerts/dry-run"));
+            .route(CommandRoute.post(PROJECT_PATH + "/alerts/dry-run"));
     public static final CommandSpec LIST_ALERTS = ALL.read(
                     "logs.list_alerts", "Lists the alerts that are pending or firing.")
             .takes(
                     filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS),
                     LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts"));
 
     private AlertRuleDescriptors() {}
 }

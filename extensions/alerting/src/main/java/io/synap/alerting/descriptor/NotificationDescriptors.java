@@ -60,7 +60,7 @@ public final class NotificationDescriptors {
     private static final Field REASON = string(
             "reason",
             "One of max_deliveries, rejected (by the settings or the receiver) and max_length (the queue was full).");
-    private static final Field DIED_MS = integer("died_ms", "When the notification was dead-lettered.");
+    private static final Field DEAD_LETTERED_MS = integer("died_ms", "When the notification was dead-lettered.");
     public static final Field SECRET = string(
             "secret",
             "The webhook signing secret: whsec_ followed by a Base64 key. A secret that the server generates is shown"
@@ -98,7 +98,7 @@ public final class NotificationDescriptors {
             REASON,
             string("error", "Why its last attempt has failed."),
             integer("attempts", "The number of attempts."),
-            DIED_MS,
+            DEAD_LETTERED_MS,
             optional(field("notification", AlertRuleDescriptors.NOTIFICATION_TYPE, "The undelivered notification.")));
     private static final FieldSchema CHANNEL_SETTINGS =
             optional(ROOM, URL, SECRET, TO, ATTEMPTS_MAX, BACKOFF_MS, HEADERS, ROUTING_KEY);
@@ -109,26 +109,26 @@ public final class NotificationDescriptors {
                     "logs.create_channel", "Creates a channel for the notifications of alerts.")
             .takes(ID, TYPE, CHANNEL_SETTINGS)
             .returns(ALERT_CHANNEL_TYPE, optional(SECRET))
-            .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels").status(201));
+            .route(CommandRoute.post(PROJECT_PATH + "/alerts/channels").withStatus(201));
     public static final CommandSpec LIST_CHANNELS = ALL.read("logs.list_channels", "Lists the channels of a project.")
             .takes(filters(ID, TYPE, LogCommandFields.CREATED_MS), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ALERT_CHANNEL_TYPE, "The channels."))
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts/channels"));
     public static final CommandSpec GET_CHANNEL = ALL.read(
                     "logs.get_channel", "Shows a channel with the state of its queue.")
             .takes(ID)
             .returns(ALERT_CHANNEL_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec UPDATE_CHANNEL = ALL.configure(
                     "logs.update_channel", "Updates the given settings of a channel.")
             .takes(ID, CHANNEL_SETTINGS)
             .returns(ALERT_CHANNEL_TYPE)
-            .at(CommandRoute.put(PROJECT_PATH + "/alerts/channels/{id}"));
+            .route(CommandRoute.put(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec DELETE_CHANNEL = ALL.configure(
                     "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
             .takes(ID)
             .returns(ID, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec TEST_CHANNEL = ALL.configure(
                     "logs.test_channel", "Sends a notification to a channel, with one attempt.")
             .takes(NOTIFICATION_ID)
@@ -137,35 +137,35 @@ public final class NotificationDescriptors {
                     string("status", "The delivery status after waiting up to 2 seconds.")
                             .oneOf("delivered", "failed", "waiting"),
                     optional(string("error", "Why the delivery failed or was postponed.")))
-            .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
+            .route(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
     public static final CommandSpec LIST_DEAD_NOTIFICATIONS = ALL.read(
                     "logs.list_dead_notifications", "Lists the dead letters of a channel.")
-            .takes(ID, filters(MESSAGE_ID, REASON, LogCommandFields.ERROR_TEXT, DIED_MS), LIST_OPTIONS)
+            .takes(ID, filters(MESSAGE_ID, REASON, LogCommandFields.ERROR_TEXT, DEAD_LETTERED_MS), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec REDRIVE_NOTIFICATIONS = ALL.configure(
                     "logs.redrive_notifications", "Redrives the dead letters of a channel.")
             .takes(ID, optional(MESSAGE_IDS))
             .returns(LogCommandFields.ENTRY_COUNT)
-            .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
+            .route(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
     public static final CommandSpec PURGE_DEAD_NOTIFICATIONS = ALL.configure(
                     "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
             .takes(ID)
             .returns(LogCommandFields.ENTRY_COUNT)
-            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec CREATE_SILENCE = ALL.configure(
                     "logs.create_silence", "Mutes the notifications of matching alerts for a time.")
             .takes(optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
             .returns(ALERT_SILENCE_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/alerts/silences").status(201));
+            .route(CommandRoute.post(PROJECT_PATH + "/alerts/silences").withStatus(201));
     public static final CommandSpec LIST_SILENCES = ALL.read("logs.list_silences", "Lists the silences of a project.")
             .takes(filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts/silences"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts/silences"));
     public static final CommandSpec DELETE_SILENCE = ALL.configure("logs.delete_silence", "Deletes a silence.")
             .takes(ID)
             .returns(ID, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/silences/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/silences/{id}"));
     public static final CommandSpec ALERT_HISTORY = ALL.read(
                     "logs.alert_history", "Lists when alerts have fired and were resolved.")
             .takes(
@@ -181,7 +181,7 @@ public final class NotificationDescriptors {
                             NOTIFICATION),
                     LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ALERT_EVENT_TYPE, "The changes, the latest first."))
-            .at(CommandRoute.get(PROJECT_PATH + "/alerts/history"));
+            .route(CommandRoute.get(PROJECT_PATH + "/alerts/history"));
 
     private NotificationDescriptors() {}
 }

@@ -71,7 +71,7 @@ final class AlertSilenceCommands {
                 AlertArgumentParser.parseLabels(request, MATCHERS, Map.of()),
                 startMillis,
                 endMillis,
-                request.line(COMMENT, ""));
+                request.singleLineText(COMMENT, ""));
         metadata.list(AlertSilence.KIND, project).stream()
                 .filter(existing -> existing.endsMs() <= now)
                 .forEach(ended -> metadata.remove(AlertSilence.KIND, project, ended.id()));

@@ -44,7 +44,7 @@ final class NotificationChannelCommands {
     private static final int DEFAULT_BACKOFF_MILLIS = 5_000;
 
     /** The maximum number of channels per project. */
-    private static final int CHANNELS_MAX = 20;
+    private static final int CHANNELS_PER_PROJECT_MAX = 20;
 
     /** The maximum number of channels across all projects. */
     private static final int ALL_CHANNELS_MAX = 1000;
@@ -67,7 +67,7 @@ final class NotificationChannelCommands {
      * The feature level (a version of the stored format) that custom headers, and channel types with their own payload
      * format such as Slack, require.
      */
-    private static final int TEMPLATES_LEVEL = 6;
+    private static final int CUSTOM_HTTP_FEATURE_LEVEL = 6;
 
     /** The types of channel that take each argument. */
     private static final Map<String, List<String>> TYPES_BY_ARGUMENT = Map.of(
@@ -113,10 +113,13 @@ final class NotificationChannelCommands {
     void register(ExtensionHandler.Registry handlers) {
         handlers.add(NotificationDescriptors.CREATE_CHANNEL, request -> metadata.exclusively(() -> create(request)));
         handlers.add(NotificationDescriptors.LIST_CHANNELS, this::list);
-        handlers.add(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(toJson(findChannel(request))));
+        handlers.add(
+                NotificationDescriptors.GET_CHANNEL,
+                request -> ExtensionReply.of(ensureQueueAndDescribe(findChannel(request))));
         handlers.add(
                 NotificationDescriptors.UPDATE_CHANNEL,
-                request -> metadata.exclusively(() -> ExtensionReply.of(toJson(save(findChannel(request), request)))));
+                request -> metadata.exclusively(() ->
+                        ExtensionReply.of(ensureQueueAndDescribe(applyRequestAndSave(findChannel(request), request)))));
         handlers.add(
                 NotificationDescriptors.DELETE_CHANNEL,
                 request -> metadata.exclusively(() -> delete(findChannel(request))));
@@ -129,7 +132,7 @@ final class NotificationChannelCommands {
     private ExtensionReply create(ExtensionRequest request) {
         String id = LogProjectStore.checkId("channel", request.text(ID));
         AlertArgumentParser.checkCanCreate(
-                metadata, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
+                metadata, NotificationChannel.KIND, request.project(), id, CHANNELS_PER_PROJECT_MAX, ALL_CHANNELS_MAX);
         String type = request.text(TYPE);
         if (TYPES_BY_ARGUMENT.values().stream().noneMatch(types -> types.contains(type))) {
             throw ExtensionRequest.invalid(
@@ -139,7 +142,7 @@ final class NotificationChannelCommands {
                 type.equals(NotificationChannel.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
         String url = type.equals(NotificationChannel.PAGERDUTY) ? PAGERDUTY_URL : "";
         long now = store.nowMillis();
-        ObjectNode json = toJson(save(
+        ObjectNode json = ensureQueueAndDescribe(applyRequestAndSave(
                 new NotificationChannel(
                         request.project(),
                         id,
@@ -160,7 +163,7 @@ final class NotificationChannelCommands {
      * Applies the request's settings to a channel, validates the result, and stores it. For a create request,
      * {@code previous} holds the defaults.
      */
-    private NotificationChannel save(NotificationChannel previous, ExtensionRequest request) {
+    private NotificationChannel applyRequestAndSave(NotificationChannel previous, ExtensionRequest request) {
         TYPES_BY_ARGUMENT.forEach((argument, types) -> {
             if (request.arguments().hasNonNull(argument) && !types.contains(previous.type())) {
                 throw ExtensionRequest.invalid(
@@ -171,10 +174,10 @@ final class NotificationChannelCommands {
                 previous.project(),
                 previous.id(),
                 previous.type(),
-                request.line(ROOM, previous.room()),
+                request.singleLineText(ROOM, previous.room()),
                 request.has(URL) ? WebhookClient.parseUrl(request.text(URL)) : previous.url(),
                 request.text(SECRET, request.text(ROUTING_KEY, previous.secret())),
-                request.texts(TO, previous.to(), RECIPIENTS_MAX),
+                request.distinctTexts(TO, previous.to(), RECIPIENTS_MAX),
                 (int) request.integer(ATTEMPTS_MAX, previous.attemptsMax()),
                 request.integer(BACKOFF_MS, previous.backoffMs()),
                 previous.createdMs(),
@@ -196,7 +199,7 @@ final class NotificationChannelCommands {
         if (!channel.headers().isEmpty()
                 || !(channel.url().isEmpty() || channel.type().equals(NotificationChannel.WEBHOOK))) {
             // Custom headers, and HTTP channel types other than plain webhooks, are unknown to older server versions.
-            features.use(TEMPLATES_LEVEL);
+            features.use(CUSTOM_HTTP_FEATURE_LEVEL);
         }
         if (request.has(ROOM)) {
             authorizeAndCreateRoom(request.caller(), channel.room());
@@ -263,7 +266,8 @@ final class NotificationChannelCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         String project = store.projectId(request);
-        return LIST_SCHEMA.query(request, metadata.list(NotificationChannel.KIND, project).stream(), this::toJson);
+        return LIST_SCHEMA.query(
+                request, metadata.list(NotificationChannel.KIND, project).stream(), this::ensureQueueAndDescribe);
     }
 
     private ExtensionReply delete(NotificationChannel channel) {
@@ -277,7 +281,7 @@ final class NotificationChannelCommands {
         return ExtensionReply.deleted(channel.id());
     }
 
-    private ObjectNode toJson(NotificationChannel channel) {
+    private ObjectNode ensureQueueAndDescribe(NotificationChannel channel) {
         ObjectNode json = SnakeCaseJson.object()
                 .put("project", channel.project())
                 .put("id", channel.id())

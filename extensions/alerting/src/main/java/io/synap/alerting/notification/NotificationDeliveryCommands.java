@@ -145,7 +145,7 @@ final class NotificationDeliveryCommands {
 
     private ExtensionReply redrive(ExtensionRequest request) {
         NotificationChannel channel = findChannel(request);
-        Set<String> requestedIds = Set.copyOf(request.texts(MESSAGE_IDS, List.of(), PAGE_SIZE));
+        Set<String> requestedIds = Set.copyOf(request.distinctTexts(MESSAGE_IDS, List.of(), PAGE_SIZE));
         List<Long> ids = deadLetters(channel)
                 .map(DeadLetterRow::messageId)
                 .filter(id -> !request.has(MESSAGE_IDS) || requestedIds.contains(id.toString()))

@@ -103,7 +103,7 @@ public final class NotificationDispatcher {
     private void tickWorkers() {
         metadata.list(NotificationChannel.KIND)
                 .forEach(channel ->
-                        deliveryWorker(channel.project(), channel.id()).tick());
+                        deliveryWorker(channel.project(), channel.id()).requestResendAndWake());
     }
 
     public synchronized void stop() {

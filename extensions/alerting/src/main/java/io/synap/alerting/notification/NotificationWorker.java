@@ -96,7 +96,7 @@ final class NotificationWorker {
     }
 
     /** Wakes the worker and requests a resend of the firing alerts, see {@link #resendIfDue}. Called periodically. */
-    void tick() {
+    void requestResendAndWake() {
         isResendDue.set(true);
         wake();
     }
@@ -125,7 +125,7 @@ final class NotificationWorker {
     private void run() {
         while (consumeWakeUp()) {
             try {
-                drain();
+                deliverUntilQueueEmpty();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (RuntimeException e) {
@@ -155,10 +155,10 @@ final class NotificationWorker {
         return closed;
     }
 
-    private void drain() throws InterruptedException {
+    private void deliverUntilQueueEmpty() throws InterruptedException {
         String queue = NotificationChannel.queueName(project, channelId);
         resendIfDue();
-        while (!isClosed() && channel().isPresent() && recordQueueStats(queues.stats(queue))) {
+        while (!isClosed() && channel().isPresent() && updateGaugesAndCheckBacklog(queues.stats(queue))) {
             Optional<Delivery<byte[]>> next = queues.receive(queue, RECEIVE_WAIT);
             if (next.isPresent()) {
                 deliver(next.get());
@@ -238,18 +238,18 @@ final class NotificationWorker {
         } else if (isPermanent) {
             queues.reject(delivery, error);
         } else {
-            retry(channel.get(), delivery, progress, error);
+            scheduleRetry(channel.get(), delivery, progress, error);
         }
         (error == null ? counters.delivered : counters.failedDeliveries).increment();
         recordAttempt(new Attempt(delivery.messageId(), store.nowMillis(), error, isServerFull));
-        pause(channel, pause);
+        sleepUnlessChannelChanges(channel, pause);
     }
 
     /**
      * Schedules another attempt. An email that reached some of its recipients is republished without its ordering key.
      * Otherwise one full mailbox would delay the rule's later notifications for all recipients.
      */
-    private void retry(
+    private void scheduleRetry(
             NotificationChannel channel, Delivery<byte[]> delivery, DeliveryProgress progress, String error) {
         saveProgress(delivery.messageId(), progress);
         int attemptsLeft = delivery.maxDeliveries() - delivery.deliveryCount();
@@ -284,7 +284,8 @@ final class NotificationWorker {
      * Pauses the whole channel, because a receiver's rate limit applies to the notifications of all rules. Editing the
      * channel ends the pause early.
      */
-    private void pause(Optional<NotificationChannel> pausedChannel, Duration duration) throws InterruptedException {
+    private void sleepUnlessChannelChanges(Optional<NotificationChannel> pausedChannel, Duration duration)
+            throws InterruptedException {
         long seconds = Math.min(duration.toSeconds(), BACKOFF_MAX.toSeconds());
         for (long elapsedSeconds = 0; elapsedSeconds < seconds && channel().equals(pausedChannel); elapsedSeconds++) {
             TimeUnit.SECONDS.sleep(1);
@@ -297,7 +298,7 @@ final class NotificationWorker {
     }
 
     /** Updates the gauges, and returns whether the queue has messages. */
-    private synchronized boolean recordQueueStats(QueueStats stats) {
+    private synchronized boolean updateGaugesAndCheckBacklog(QueueStats stats) {
         if (!closed) {
             updateGauges(stats.depth(), stats.deadLetters());
         }

@@ -108,10 +108,10 @@ record AlertConditionSpec(
                 });
         AlertConditionSpec updated = new AlertConditionSpec(
                 type,
-                request.line(AlertRuleDescriptors.PATTERN_ID, patternId),
+                request.singleLineText(AlertRuleDescriptors.PATTERN_ID, patternId),
                 request.choice(LEVEL, level, PatternSummary.LEVELS),
                 AlertArgumentParser.parseLabels(request, FILTERS, filters),
-                request.texts(GROUP_BY, groupBy, GROUP_LABELS_MAX),
+                request.distinctTexts(GROUP_BY, groupBy, GROUP_LABELS_MAX),
                 request.integer(
                         WINDOW_MS, windowMs, 1000, type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
                 request.has(THRESHOLD) ? parseThreshold(request.json(THRESHOLD)) : threshold,
@@ -121,7 +121,7 @@ record AlertConditionSpec(
                 request.integer(DELAY_MS, delayMs, 0, HOUR_MILLIS),
                 type == AlertRuleType.REQUESTS
                         ? request.choice(METRIC, metric, RequestAlertCondition.METRICS)
-                        : request.line(METRIC, metric),
+                        : request.singleLineText(METRIC, metric),
                 request.integer(MIN_COUNT, minCount, 0, Integer.MAX_VALUE));
         updated.validate();
         return updated;
@@ -184,7 +184,7 @@ record AlertConditionSpec(
     /** Returns a predicate that applies the minimum level and the filters. */
     Predicate<Found> filter() {
         LogEntryLevel minLevel = minLevel();
-        Predicate<Found> filter = LogRecordQuery.filter(filterArguments());
+        Predicate<Found> filter = LogRecordQuery.compileRecordFilter(filterArguments());
         return record -> record.entry().level().compareTo(minLevel) >= 0 && filter.test(record);
     }
 

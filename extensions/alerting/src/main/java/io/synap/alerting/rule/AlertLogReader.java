@@ -99,10 +99,10 @@ final class AlertLogReader {
 
     private static Event decode(LogRecordQuery query, RoomEvent<byte[]> event, long receivedMillis) {
         try {
-            List<Found> decodedRecords = query.matching(event).stream()
+            List<Found> decodedRecords = query.matchingRecords(event).stream()
                     .filter(record -> !record.entry().continuation())
                     .toList();
-            Set<Integer> firstIndexes = LogRecord.firstOfPatterns(event);
+            Set<Integer> firstIndexes = LogRecord.firstOccurrenceIndexes(event);
             return new Event(
                     event.offset(),
                     receivedMillis,

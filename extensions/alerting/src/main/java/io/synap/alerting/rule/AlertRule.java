@@ -76,10 +76,10 @@ record AlertRule(
         AlertNotificationPolicy policy = new AlertNotificationPolicy(
                 origin.project(),
                 id(),
-                request.line(NAME, origin.name()),
+                request.singleLineText(NAME, origin.name()),
                 request.choice(SEVERITY, origin.severity(), List.of("info", "warning", "critical")),
                 AlertArgumentParser.parseLabels(request, LABELS, origin.labels()),
-                request.texts(CHANNELS, origin.channels(), CHANNELS_MAX),
+                request.distinctTexts(CHANNELS, origin.channels(), CHANNELS_MAX),
                 request.integer(FOR_MS, origin.forMs()),
                 request.integer(COOLDOWN_MS, origin.cooldownMs()));
         AlertConditionSpec spec = trigger.updatedFrom(request);

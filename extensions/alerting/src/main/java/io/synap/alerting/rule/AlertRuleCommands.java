@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AlertRuleCommands {
     /** The maximum number of rules per project. */
-    private static final int RULES_MAX = 1000;
+    private static final int RULES_PER_PROJECT_MAX = 1000;
 
     private static final int ALL_RULES_MAX = 5000;
 
@@ -102,7 +102,8 @@ final class AlertRuleCommands {
         handlers.add(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> newRule(request)));
         handlers.add(
                 AlertRuleDescriptors.LIST_ALERT_RULES,
-                request -> RULE_LIST_SCHEMA.query(request, rows(request.project()), AlertRuleCommands::toJson));
+                request ->
+                        RULE_LIST_SCHEMA.query(request, rulesWithStatus(request.project()), AlertRuleCommands::toJson));
         handlers.add(AlertRuleDescriptors.GET_ALERT_RULE, request -> replyWithRule(request, findRule(request)));
         handlers.add(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> findRule(request)));
         handlers.add(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete);
@@ -116,12 +117,13 @@ final class AlertRuleCommands {
 
     private AlertRule newRule(ExtensionRequest request) {
         String id = LogProjectStore.checkId("rule", request.text(ID));
-        AlertArgumentParser.checkCanCreate(metadata, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
+        AlertArgumentParser.checkCanCreate(
+                metadata, AlertRule.KIND, request.project(), id, RULES_PER_PROJECT_MAX, ALL_RULES_MAX);
         return AlertRule.defaultsFor(request, id, store.nowMillis());
     }
 
     /** Verifies that the pattern exists. This may scan all patterns, so it must run outside the metadata lock. */
-    private void checkPattern(ExtensionRequest request) {
+    private void requirePatternExists(ExtensionRequest request) {
         String pattern = request.text(PATTERN_ID, "");
         if (!pattern.isEmpty()) {
             var _ = new StoredPatternReader(store.rooms(request.project()))
@@ -145,7 +147,7 @@ final class AlertRuleCommands {
     }
 
     private ExtensionReply save(ExtensionRequest request, Supplier<AlertRule> baseRule) {
-        checkPattern(request);
+        requirePatternExists(request);
         AlertRule saved;
         try {
             saved = metadata.exclusively(() -> {
@@ -176,7 +178,7 @@ final class AlertRuleCommands {
     }
 
     private ExtensionReply dryRun(ExtensionRequest request) {
-        checkPattern(request);
+        requirePatternExists(request);
         // A request with a type defines a complete rule, like a create request.
         AlertRule baseRule = request.has(TYPE) || !request.has(ID)
                 ? AlertRule.defaultsFor(
@@ -191,7 +193,7 @@ final class AlertRuleCommands {
     }
 
     private ExtensionReply listActiveAlerts(ExtensionRequest request) {
-        Stream<ActiveAlert> activeAlerts = rows(request.project())
+        Stream<ActiveAlert> activeAlerts = rulesWithStatus(request.project())
                 .flatMap(row -> row.status().alerts().stream()
                         .filter(alert -> !alert.status().equals(AlertStateTracker.RESOLVED))
                         .map(alert -> new ActiveAlert(
@@ -207,7 +209,7 @@ final class AlertRuleCommands {
         return ALERT_LIST_SCHEMA.query(request, activeAlerts, row -> row);
     }
 
-    private Stream<RuleWithStatus> rows(String project) {
+    private Stream<RuleWithStatus> rulesWithStatus(String project) {
         List<AlertRule> rules =
                 metadata.list(AlertRule.KIND, metadata.project(project).id());
         return rules.stream().map(rowMapper(project, rules.size()));

@@ -75,7 +75,7 @@ final class AlertRuleEvaluator {
     }
 
     /** Resumes from a checkpoint and publishes its pending outbox. */
-    void restore(AlertRuleState state, long tableOffset) {
+    void restoreAndPublishOutbox(AlertRuleState state, long tableOffset) {
         conditionSinceMillis = state.sinceMs();
         nextRecordOffset = state.offset();
         storedGroups = state.groups();
@@ -84,7 +84,7 @@ final class AlertRuleEvaluator {
         checkpointRecordOffset = nextRecordOffset;
         if (state.outbox() != null) {
             dispatcher.publish(state.outbox());
-            checkpoint(null);
+            writeCheckpoint(null);
         }
     }
 
@@ -134,20 +134,20 @@ final class AlertRuleEvaluator {
     }
 
     /** Returns the next record offset to consume, or {@code Long.MAX_VALUE} if the rule reads no records. */
-    long offset() {
+    long nextOffsetToConsume() {
         return condition instanceof LogCountAlertCondition ? nextRecordOffset : Long.MAX_VALUE;
     }
 
     /** Skips records that retention removed before they were read. The next evaluation reports the loss as an error. */
-    void skipTo(long firstOffset) {
-        if (offset() < firstOffset) {
+    void skipLostRecords(long firstOffset) {
+        if (nextOffsetToConsume() < firstOffset) {
             nextRecordOffset = firstOffset;
             hasLostRecords = true;
         }
     }
 
     /** Counts a batch of log records, unless the rule has already consumed it or reads no records. */
-    void add(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
+    void countBatch(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
         if (condition instanceof LogCountAlertCondition countCondition && event.offset() >= nextRecordOffset) {
             countCondition.add(event, patterns, groupsMax);
             nextRecordOffset = event.offset() + 1;
@@ -161,7 +161,8 @@ final class AlertRuleEvaluator {
      * @param ingestingSinceMillis the start of uninterrupted ingestion; a lack of records before it proves nothing
      * @param groupsMax the maximum number of label groups to track
      */
-    void evaluate(long watermarkMillis, long ingestingSinceMillis, int groupsMax, List<AlertSilence> silences) {
+    void evaluateAndPublish(
+            long watermarkMillis, long ingestingSinceMillis, int groupsMax, List<AlertSilence> silences) {
         long now = store.nowMillis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
         if (condition instanceof LogCountAlertCondition countCondition) {
@@ -206,17 +207,17 @@ final class AlertRuleEvaluator {
         // records skips the periodic checkpoint if it has read none.
         if (!step.changes().isEmpty()) {
             AlertTransitionBatch batch = AlertTransitionBatch.of(now, policy, step.changes(), omitted);
-            checkpoint(batch);
+            writeCheckpoint(batch);
             dispatcher.publish(batch);
             if (condition != null) {
                 condition.onPublished(batch);
             }
-            checkpoint(null);
+            writeCheckpoint(null);
         } else if (!status.labelsWithStatus(AlertStateTracker.PENDING)
                         .equals(previous.labelsWithStatus(AlertStateTracker.PENDING))
                 || (now - checkpointMillis >= CHECKPOINT_INTERVAL_MILLIS
-                        && (nextRecordOffset != checkpointRecordOffset || offset() == Long.MAX_VALUE))) {
-            checkpoint(null);
+                        && (nextRecordOffset != checkpointRecordOffset || nextOffsetToConsume() == Long.MAX_VALUE))) {
+            writeCheckpoint(null);
         }
     }
 
@@ -224,7 +225,7 @@ final class AlertRuleEvaluator {
      * Stores the rule's state. An outbox is written durably before it is published. Later checkpoints need not wait for
      * the disk, because the channel queues share the same write-ahead log.
      */
-    private void checkpoint(@Nullable AlertTransitionBatch outbox) {
+    private void writeCheckpoint(@Nullable AlertTransitionBatch outbox) {
         List<LogCountAlertCondition.Group> groups =
                 condition instanceof LogCountAlertCondition countCondition ? countCondition.groups() : storedGroups;
         AlertRuleState state =
@@ -235,7 +236,7 @@ final class AlertRuleEvaluator {
     }
 
     /** Removes the state of a deleted rule. */
-    void remove() {
+    void deleteCheckpoint() {
         if (checkpointTableOffset >= 0) {
             table.remove(checkpointTableOffset);
         }

@@ -151,15 +151,17 @@ final class ProjectAlertEvaluator {
         int groupsMax = AlertService.ruleGroupsMax(projectGroupsMax, rules.size());
         AlertLogReader reader = new AlertLogReader(store, rooms);
         ingestingSinceMillis = reader.isBacklogged() ? now : ingestingSinceMillis;
-        evaluators.values().forEach(evaluator -> evaluator.skipTo(reader.firstOffset()));
+        evaluators.values().forEach(evaluator -> evaluator.skipLostRecords(reader.firstOffset()));
         long offset = evaluators.values().stream()
-                .mapToLong(AlertRuleEvaluator::offset)
+                .mapToLong(AlertRuleEvaluator::nextOffsetToConsume)
                 .min()
                 .orElse(Long.MAX_VALUE);
         boolean hasReadAll = offset >= reader.endOffset()
                 || reader.read(
                         From.offset(offset),
-                        event -> evaluators.values().forEach(evaluator -> evaluator.add(event, patterns, groupsMax)),
+                        event -> evaluators
+                                .values()
+                                .forEach(evaluator -> evaluator.countBatch(event, patterns, groupsMax)),
                         FilteredLogScan.Progress.within(TIME_SLICE));
 
         List<AlertSilence> silences = AlertSilence.active(store, rooms.project());
@@ -168,13 +170,13 @@ final class ProjectAlertEvaluator {
                 .filter(evaluator -> evaluator.dueMillis(now) <= now)
                 .sorted(Comparator.comparingLong(evaluator -> evaluator.dueMillis(now)))
                 .takeWhile(evaluator -> !closed && timeBudget.shouldContinue(0))
-                .forEach(evaluator ->
-                        evaluator.evaluate(reader.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
+                .forEach(evaluator -> evaluator.evaluateAndPublish(
+                        reader.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
         for (Map.Entry<String, AlertRuleEvaluator> entry :
                 Map.copyOf(evaluators).entrySet()) {
             if (!rules.containsKey(entry.getKey()) && entry.getValue().dueMillis(now) == Long.MAX_VALUE) {
                 // The rule was deleted and has no alerts left to resolve.
-                entry.getValue().remove();
+                entry.getValue().deleteCheckpoint();
                 evaluators.remove(entry.getKey());
             }
         }
@@ -192,7 +194,7 @@ final class ProjectAlertEvaluator {
         if (!loaded) {
             AlertRuleState.readAll(store, rooms.project(), (state, offset) -> {
                 AlertRuleEvaluator evaluator = new AlertRuleEvaluator(store, counters, dispatcher, state.origin());
-                evaluator.restore(state, offset);
+                evaluator.restoreAndPublishOutbox(state, offset);
                 evaluators.put(state.origin().id(), evaluator);
             });
             loaded = true;

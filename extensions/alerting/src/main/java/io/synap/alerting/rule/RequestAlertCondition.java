@@ -33,8 +33,10 @@ final class RequestAlertCondition implements AlertCondition {
 
     /** The evaluation is skipped, which keeps the current alerts, while the rollups lag by more than this. */
     private static final long LAG_MILLIS_MAX = 10_000;
+
     /** After an outage, the monitoring middleware in the services resends its buffered records within this time. */
-    private static final long RESEND_MILLIS = 60_000;
+    private static final long RESEND_DELAY_MILLIS_MAX = 60_000;
+
     /** The maximum number of missed evaluations to run when catching up. */
     private static final int CATCH_UP_STEPS_MAX = 60;
 
@@ -92,10 +94,10 @@ final class RequestAlertCondition implements AlertCondition {
         }
         Map<SortedMap<String, String>, AlertMatch> matches = matchesAt(newQuery(), floorToMinute(now));
         Outage previousOutage = outage;
-        if (previousOutage != null && now - previousOutage.toMillis() >= RESEND_MILLIS) {
+        if (previousOutage != null && now - previousOutage.toMillis() >= RESEND_DELAY_MILLIS_MAX) {
             // The resent records have arrived. Evaluates the outage again, for groups that have not matched since.
             outage = null;
-            matchesBetween(previousOutage.fromMillis(), previousOutage.toMillis()).values().stream()
+            evaluateMissedMinutes(previousOutage.fromMillis(), previousOutage.toMillis()).values().stream()
                     .filter(match -> !previousOutage.reportedGroups().contains(match.labels()))
                     .forEach(match -> matches.putIfAbsent(match.labels(), match));
         }
@@ -113,7 +115,7 @@ final class RequestAlertCondition implements AlertCondition {
             outage = context.ingestingSinceMillis() > lastEvaluationMillis
                     ? new Outage(lastEvaluationMillis, now, new HashSet<>())
                     : outage;
-            matchesBetween(lastEvaluationMillis, now).forEach(matches::putIfAbsent);
+            evaluateMissedMinutes(lastEvaluationMillis, now).forEach(matches::putIfAbsent);
         }
         Outcome outcome = Outcome.limited(matches.values(), context);
         Outage currentOutage = outage;
@@ -143,7 +145,7 @@ final class RequestAlertCondition implements AlertCondition {
     }
 
     /** Runs the evaluations missed between two times. Skips the middle of a long outage, which has no records. */
-    private Map<SortedMap<String, String>, AlertMatch> matchesBetween(long fromMillis, long toMillis) {
+    private Map<SortedMap<String, String>, AlertMatch> evaluateMissedMinutes(long fromMillis, long toMillis) {
         long step = Math.max(MINUTE_MILLIS, floorToMinute(spec.windowMs() / CATCH_UP_STEPS_PER_WINDOW));
         long first = floorToMinute(fromMillis);
         long stepCount = Math.ceilDiv(floorToMinute(toMillis) - first, step);

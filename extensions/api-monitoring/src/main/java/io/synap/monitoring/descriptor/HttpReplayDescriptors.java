@@ -32,11 +32,11 @@ import io.synap.protocol.command.PermissionDomain;
  */
 public final class HttpReplayDescriptors {
     public static final Field ID = string("id", "The id of the snapshot.");
-    private static final Field REPLAY_METHOD = string("method", "The method of the request.");
+    private static final Field REQUEST_METHOD = string("method", "The method of the request.");
     private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is truncated.");
     public static final Field METHOD =
             string("method", "The methods to capture, such as POST or POST,PUT; empty for all.");
-    public static final Field REPLAY_PATH =
+    public static final Field PATH_GLOB =
             string("path", "A path glob: * matches within one segment, and ** across segments.");
     public static final Field STATUS = field(
             "status",
@@ -44,7 +44,7 @@ public final class HttpReplayDescriptors {
             "The statuses to capture, such as 404, 5xx or 404,5xx; empty for all.");
     public static final Field DURATION_MS_MIN =
             integer("duration_ms_min", "The minimum request duration.").range(0, Integer.MAX_VALUE);
-    public static final Field SAMPLE =
+    public static final Field SAMPLE_RATE =
             number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
     public static final Field QUERY = filter("query");
     public static final Field BODY = filter("body");
@@ -59,31 +59,31 @@ public final class HttpReplayDescriptors {
     public static final Field BODY_ENCODING = string(
                     "body_encoding", "The encoding of a body that is given as a string.")
             .oneOf("text", "base64");
-    public static final Field REDACTED = string(
+    public static final Field REDACTED_VALUE_HANDLING = string(
                     "redacted",
                     "How to handle redacted values: refuse the replay (default), omit the header or parameter, or send"
                             + " as is.")
             .oneOf("refuse", "omit", "send");
-    public static final Field IGNORE =
+    public static final Field IGNORED_PATHS =
             array("ignore", STRING, "Up to 50 paths in JSON that are not compared, such as /items/*/updated_at.");
 
     private static final FieldSchema REQUEST_CONTEXT = FieldSchema.of(
-            recorded("service"),
-            recorded("request_id"),
-            recorded("correlation_id"),
-            recorded("causation_id"),
-            recorded("trace_id"),
-            recorded("span_id"),
-            recorded("parent_span_id"),
-            recorded("user"),
-            recorded("version"),
-            recorded("stage"),
-            recorded("ip"));
+            requestRecordField("service"),
+            requestRecordField("request_id"),
+            requestRecordField("correlation_id"),
+            requestRecordField("causation_id"),
+            requestRecordField("trace_id"),
+            requestRecordField("span_id"),
+            requestRecordField("parent_span_id"),
+            requestRecordField("user"),
+            requestRecordField("version"),
+            requestRecordField("stage"),
+            requestRecordField("ip"));
     private static final FieldSchema SNAPSHOT_HEADER = FieldSchema.of(
             ID,
             PROJECT,
             RequestRecordDescriptors.TIME_MS,
-            REPLAY_METHOD,
+            REQUEST_METHOD,
             string("endpoint", "The route template of the request."),
             RequestRecordDescriptors.REQUEST_OUTCOME);
     private static final FieldSchema REQUEST_SNAPSHOT_TYPE =
@@ -119,7 +119,7 @@ public final class HttpReplayDescriptors {
                     .oneOf("json", "text", "truncated", "binary"),
             integer("differences_omitted", "The differences beyond the first 100 of each list."));
     private static final FieldSchema SNAPSHOT_RULE_TYPE =
-            type("SnapshotRule", optional(METHOD, REPLAY_PATH, STATUS, DURATION_MS_MIN, SAMPLE));
+            type("SnapshotRule", optional(METHOD, PATH_GLOB, STATUS, DURATION_MS_MIN, SAMPLE_RATE));
     private static final FieldSchema SNAPSHOT_STATISTICS_TYPE = type(
             "SnapshotStatistics",
             integer("snapshots", "The number of snapshots that are kept."),
@@ -188,7 +188,7 @@ public final class HttpReplayDescriptors {
                             ExtensionCommandFields.CURSOR),
                     ExtensionDescriptorFactory.FILTER_OPERATORS)
             .returns(LogCommandFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))
-            .at(CommandRoute.get("/api/v1/replay"));
+            .route(CommandRoute.get("/api/v1/replay"));
     public static final CommandSpec GET = ALL.read("replay.get", "Shows a snapshot with its headers and bodies.")
             .takes(ID)
             .returns(
@@ -202,11 +202,11 @@ public final class HttpReplayDescriptors {
                     flag("body_truncated", "Whether the real body was longer."),
                     flag("body_binary", "Whether the body is omitted, because it is binary."),
                     RESPONSE)
-            .at(CommandRoute.get("/api/v1/replay/{id}"));
+            .route(CommandRoute.get("/api/v1/replay/{id}"));
     public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
             .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
             .returns(ID, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete("/api/v1/replay/{id}"));
+            .route(CommandRoute.delete("/api/v1/replay/{id}"));
     public static final CommandSpec SEND = ALL.write(
                     "replay.send", "Sends a snapshot to a target, and compares the responses.")
             .inDomain(PermissionDomain.REPLAY)
@@ -223,11 +223,11 @@ public final class HttpReplayDescriptors {
                             HEADERS,
                             any("body", "Replaces the body: a text, or JSON."),
                             BODY_ENCODING,
-                            REDACTED,
-                            IGNORE))
+                            REDACTED_VALUE_HANDLING,
+                            IGNORED_PATHS))
             .returns(
                     ID,
-                    REPLAY_METHOD,
+                    REQUEST_METHOD,
                     string("url", "Where the request was sent, redacted."),
                     RequestRecordDescriptors.STATUS,
                     RequestRecordDescriptors.DURATION_MS,
@@ -237,20 +237,20 @@ public final class HttpReplayDescriptors {
                             STRING,
                             "The headers and parameters that were omitted because of their placeholders."),
                     field("comparison", RESPONSE_COMPARISON_TYPE, "How the response differs from the recorded one."))
-            .at(CommandRoute.post("/api/v1/replay/{id}/replay"));
+            .route(CommandRoute.post("/api/v1/replay/{id}/replay"));
     public static final CommandSpec GET_SETTINGS = SCOPED.read(
                     "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
-            .returns(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
-            .at(CommandRoute.get(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
+            .returns(PROJECT, RULES, TARGET, IGNORED_PATHS, STATISTICS)
+            .route(CommandRoute.get(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
     public static final CommandSpec CONFIGURE_COMMAND = SCOPED.configure(
                     "replay.configure", "Updates the given snapshot settings of a project.")
-            .takes(optional(RULES, TARGET, IGNORE))
-            .returns(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
-            .at(CommandRoute.put(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
+            .takes(optional(RULES, TARGET, IGNORED_PATHS))
+            .returns(PROJECT, RULES, TARGET, IGNORED_PATHS, STATISTICS)
+            .route(CommandRoute.put(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
 
     private HttpReplayDescriptors() {}
 
-    private static Field recorded(String name) {
+    private static Field requestRecordField(String name) {
         return string(name, "The value of this field in the request record.").orNull();
     }
 

@@ -30,24 +30,24 @@ import io.synap.protocol.command.Spelling.Format;
  */
 public final class RequestMetricDescriptors {
     private static final Field WINDOW_START =
-            string("windowStart", "The start of the window.").canonically("start_ms", Format.ISO_8601);
+            string("windowStart", "The start of the window.").withCanonicalName("start_ms", Format.ISO_8601);
     private static final Field WINDOW_END =
-            string("windowEnd", "The end of the window, exclusive.").canonically("end_ms", Format.ISO_8601);
+            string("windowEnd", "The end of the window, exclusive.").withCanonicalName("end_ms", Format.ISO_8601);
     public static final Field ENDPOINT = string(
                     "endpoint", "The template of the route; (other) for the endpoints beyond the limit.")
             .orNull();
     private static final Field TRAFFIC_COUNT =
-            integer("trafficCount", "The number of requests.").canonically("traffic_count");
+            integer("trafficCount", "The number of requests.").withCanonicalName("traffic_count");
     private static final Field P50_LATENCY = number(
                     "p50Latency", "A percentile of the durations in milliseconds, within 1 %.")
-            .canonically("p50_ms")
+            .withCanonicalName("p50_ms")
             .orNull();
-    private static final Field P99_LATENCY = P50_LATENCY.named("p99Latency").canonically("p99_ms");
+    private static final Field P99_LATENCY = P50_LATENCY.named("p99Latency").withCanonicalName("p99_ms");
     private static final Field AVG_LATENCY = number("avgLatency", "The mean duration in milliseconds.")
-            .canonically("mean_ms")
+            .withCanonicalName("mean_ms")
             .orNull();
     private static final Field MAX_LATENCY = number("maxLatency", "The longest duration in milliseconds.")
-            .canonically("max_ms")
+            .withCanonicalName("max_ms")
             .orNull();
     private static final Field APDEX = number(
                     "apdex",
@@ -56,16 +56,16 @@ public final class RequestMetricDescriptors {
             .orNull();
     private static final Field QUALITY_SCORE = number(
                     "qualityScore", "100 times apdex times the share of the requests without an error.")
-            .canonically("quality_score")
+            .withCanonicalName("quality_score")
             .orNull();
     private static final Field COUNTRY = string("country", "The ISO 3166-1 country code; null if it is not known.")
             .orNull();
     private static final Field PARTIAL =
             flag("partial", "Whether windows are missing because of a query limit or retention.");
     private static final Field METRIC_START_DATE =
-            string("startDate", "The start of the range that was read.").canonically("from_ms", Format.ISO_8601);
+            string("startDate", "The start of the range that was read.").withCanonicalName("from_ms", Format.ISO_8601);
     private static final Field METRIC_END_DATE =
-            string("endDate", "The end of the range that was read.").canonically("to_ms", Format.ISO_8601);
+            string("endDate", "The end of the range that was read.").withCanonicalName("to_ms", Format.ISO_8601);
     private static final Field METHOD = string("method", "The HTTP method; null for the endpoints beyond the limit.")
             .orNull();
     private static final Field METRIC_PROJECT =
@@ -73,25 +73,25 @@ public final class RequestMetricDescriptors {
     public static final Field START_DATE = any(
                     "startDate",
                     "The start of the range: milliseconds, a date, or a time such as 2026-01-31T12:00:00Z.")
-            .canonically("from_ms", Format.MILLIS_OR_TEXT, "The start of the range.");
+            .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "The start of the range.");
     public static final Field END_DATE = any("endDate", "The end of the range, in the same forms.")
-            .canonically("to_ms", Format.MILLIS_OR_TEXT, "The end of the range.");
+            .withCanonicalName("to_ms", Format.MILLIS_OR_TEXT, "The end of the range.");
     public static final Field WINDOW_SIZE = any(
                     "windowSize", "The length of a window: seconds, or a number with s, m, h or d.")
-            .canonically("window_ms", Format.SECONDS_WITH_UNIT, "The length of a window; whole minutes.");
+            .withCanonicalName("window_ms", Format.SECONDS_WITH_UNIT, "The length of a window; whole minutes.");
 
     private static final FieldSchema STATISTICS = FieldSchema.of(
             TRAFFIC_COUNT,
-            integer("errorCount", "Requests with a status of 500 or more.").canonically("error_count"),
+            integer("errorCount", "Requests with a status of 500 or more.").withCanonicalName("error_count"),
             integer("clientErrorCount", "Requests with a status from 400 to 499.")
-                    .canonically("client_error_count"),
-            integer("requestSize", "The bytes of all requests.").canonically("request_bytes"),
-            integer("responseSize", "The bytes of all responses.").canonically("response_bytes"),
+                    .withCanonicalName("client_error_count"),
+            integer("requestSize", "The bytes of all requests.").withCanonicalName("request_bytes"),
+            integer("responseSize", "The bytes of all responses.").withCanonicalName("response_bytes"),
             number("errorRate", "The share of the requests with a status of 500 or more, from 0 to 1.")
-                    .canonically("error_rate")
+                    .withCanonicalName("error_rate")
                     .orNull(),
             P50_LATENCY,
-            P50_LATENCY.named("p95Latency").canonically("p95_ms"),
+            P50_LATENCY.named("p95Latency").withCanonicalName("p95_ms"),
             P99_LATENCY,
             AVG_LATENCY,
             MAX_LATENCY,
@@ -119,7 +119,7 @@ public final class RequestMetricDescriptors {
             METRIC_END_DATE,
             PARTIAL,
             integer("windowSize", "The length of a window in seconds.")
-                    .canonically("window_ms", Format.SECONDS, "The length of a window."),
+                    .withCanonicalName("window_ms", Format.SECONDS, "The length of a window."),
             string("level", "The coarsest rollup resolution that was read: minute, hour or day."));
     private static final FieldSchema METRIC_WINDOW_TYPE = type(
             "MetricWindow", ExtensionCommandFields.PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
@@ -150,7 +150,7 @@ public final class RequestMetricDescriptors {
                     "monitor.list_metrics", "Lists the windows of each endpoint, the newest first.")
             .takes(optional(RANGE, WINDOW_SIZE), METRIC_FILTERS, filters(WINDOW_START, WINDOW_END), METRIC_LIST_OPTIONS)
             .returns(DATA, ERROR, METRIC_METADATA)
-            .at(get("/api/v1/monitor/metrics"));
+            .route(get("/api/v1/monitor/metrics"));
     public static final CommandSpec GET_AGGREGATE = ALL.read(
                     "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
             .takes(
@@ -163,22 +163,22 @@ public final class RequestMetricDescriptors {
                     field("total", METRIC_SUMS_TYPE, "The whole range."),
                     ERROR,
                     field("metadata", METRIC_RANGE_TYPE, "The time range and resolution of the result."))
-            .at(get("/api/v1/monitor/metrics/aggregate"));
+            .route(get("/api/v1/monitor/metrics/aggregate"));
     public static final CommandSpec LIST_ENDPOINTS = ALL.read(
                     "monitor.list_endpoints", "Lists the endpoints of a range, the busiest first.")
             .takes(optional(RANGE), METRIC_FILTERS, METRIC_LIST_OPTIONS)
             .returns(DATA, ERROR, METRIC_METADATA)
-            .at(get("/api/v1/monitor/endpoints"));
+            .route(get("/api/v1/monitor/endpoints"));
     public static final CommandSpec LIST_COUNTRIES = ALL.read(
                     "monitor.list_countries", "Lists the countries of a range, the busiest first.")
             .takes(optional(RANGE), ENDPOINT_FILTERS, filters(COUNTRY, TRAFFIC_COUNT), METRIC_LIST_OPTIONS)
             .returns(array("data", COUNTRY_TRAFFIC_TYPE, "The countries."), ERROR, METRIC_METADATA)
-            .at(get("/api/v1/monitor/countries"));
+            .route(get("/api/v1/monitor/countries"));
     public static final CommandSpec LIST_STATUS = ALL.read(
                     "monitor.list_status", "Lists the aggregation progress of each project.")
             .takes(optional(METRIC_PROJECT), filters(AGGREGATION_PROGRESS), METRIC_LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
-            .at(get("/api/v1/monitor/metrics/status"));
+            .route(get("/api/v1/monitor/metrics/status"));
     public static final CommandSpec SUBSCRIBE = ALL.read(
                     "monitor.subscribe", "Subscribes to per-window request metrics.")
             .with(CommandTrait.LEADER_SUBSCRIPTION);

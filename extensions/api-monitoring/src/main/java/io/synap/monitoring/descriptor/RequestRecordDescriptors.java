@@ -31,9 +31,9 @@ public final class RequestRecordDescriptors {
             string("service", "The service that handled the request.").orNull();
     public static final Field FROM = string(
                     "from", "Only requests from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.")
-            .canonically("from_ms", Format.MILLIS_OR_TEXT, "Only requests from this time on.");
+            .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "Only requests from this time on.");
     public static final Field TO =
-            string("to", "Only requests before this time.").canonically("to_ms", Format.MILLIS_OR_TEXT);
+            string("to", "Only requests before this time.").withCanonicalName("to_ms", Format.MILLIS_OR_TEXT);
     static final Field LIMIT = integer("limit", "The maximum number of items per page. The server can return fewer.")
             .atLeast(1);
 
@@ -79,16 +79,16 @@ public final class RequestRecordDescriptors {
 
     public static final CommandSpec PUSH = PROJECT_COMMANDS
             .write("monitor.push", "Adds records of HTTP requests to a project.")
-            .unnamed()
+            .notCallableByName()
             .returns(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),
                     LogCommandFields.ERRORS)
-            .at(CommandRoute.post(ExtensionDescriptorFactory.PROJECT_PATH + "/requests")
-                    .body(CommandRoute.Body.BYTES));
+            .route(CommandRoute.post(ExtensionDescriptorFactory.PROJECT_PATH + "/requests")
+                    .withBody(CommandRoute.Body.BYTES));
     public static final CommandSpec OTLP = inBothScopes(
             ALL.write("monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
-                    .unnamed()
+                    .notCallableByName()
                     .takes(optional(PROJECT)),
             shipperRoute("/v1/traces"),
             "/otlp/v1/traces");
@@ -128,7 +128,7 @@ public final class RequestRecordDescriptors {
                             ExtensionCommandFields.CURSOR),
                     ExtensionDescriptorFactory.FILTER_OPERATORS)
             .returns(LogCommandFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
-            .at(CommandRoute.get("/api/v1/monitor/requests"));
+            .route(CommandRoute.get("/api/v1/monitor/requests"));
 
     private RequestRecordDescriptors() {}
 }

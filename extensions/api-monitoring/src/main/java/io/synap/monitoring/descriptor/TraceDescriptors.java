@@ -26,9 +26,9 @@ public final class TraceDescriptors {
     public static final Field PROJECT = string("project", "Only the requests and logs of this project.");
     public static final Field FROM = string(
                     "from", "Only nodes from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.")
-            .canonically("from_ms", Format.MILLIS_OR_TEXT, "Only nodes from this time on.");
+            .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "Only nodes from this time on.");
     public static final Field TO =
-            string("to", "Only nodes before this time.").canonically("to_ms", Format.MILLIS_OR_TEXT);
+            string("to", "Only nodes before this time.").withCanonicalName("to_ms", Format.MILLIS_OR_TEXT);
     public static final Field LIMIT = integer("limit", "The maximum number of nodes of each kind; 200 by default.")
             .range(1, 1000);
     public static final Field TIMEOUT_MS = integer(
@@ -88,7 +88,7 @@ public final class TraceDescriptors {
                     integer("count", "The number of all nodes."),
                     array("nodes", TRACE_NODE_TYPE, "The nodes without a parent, in order of time."),
                     array("incomplete", TRACE_GAP_TYPE, "The sources whose results were truncated."))
-            .at(get("/api/v1/trace/{correlation_id}"));
+            .route(get("/api/v1/trace/{correlation_id}"));
 
     private TraceDescriptors() {}
 }

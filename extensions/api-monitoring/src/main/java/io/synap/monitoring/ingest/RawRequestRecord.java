@@ -90,7 +90,7 @@ final class RawRequestRecord {
     /** Normalizes a trace or span id. An all-zero id counts as absent. */
     private String hexId(String name) {
         String id = text(name);
-        return id.isEmpty() ? id : OtlpLogsProtocol.normalizeId(id.toLowerCase(Locale.ROOT));
+        return id.isEmpty() ? id : OtlpLogsProtocol.emptyIfAllZeros(id.toLowerCase(Locale.ROOT));
     }
 
     /** Accepts -1, which servlets report for an unknown size, and maps it to 0. */

@@ -50,9 +50,9 @@ final class RequestRecordJsonDecoder {
             // Plain JSON is decoded here while its end is found. An NDJSON line is decoded below.
             int end = isJsonLines
                     ? LazyJsonValue.lineEnd(body, position)
-                    : decodeTopLevelValue(LazyJsonValue.first(body, position, body.length));
+                    : decodeTopLevelValue(LazyJsonValue.parseFirstValue(body, position, body.length));
             if (isJsonLines) {
-                batch.decodeRecord(() -> addRecord(LazyJsonValue.object(body, start, end)));
+                batch.decodeRecord(() -> addRecord(LazyJsonValue.parseSingleObject(body, start, end)));
             }
             position = LazyJsonValue.skipBlanks(body, end, body.length);
         }
@@ -68,7 +68,7 @@ final class RequestRecordJsonDecoder {
 
     /** Decodes one top-level JSON value and returns its end position. */
     private int decodeTopLevelValue(LazyJsonValue value) {
-        LazyJsonValue records = value.isArray() ? value : value.member("requests");
+        LazyJsonValue records = value.isArray() ? value : value.findNonNullMember("requests");
         for (LazyJsonValue element : records == null ? List.of(value) : records.elements()) {
             batch.decodeRecord(() -> addRecord(element));
         }
@@ -125,8 +125,8 @@ final class RequestRecordJsonDecoder {
     private HttpCapture capture(LazyJsonValue capture) {
         // A character takes up to two bytes.
         batch.reserveHeap(CAPTURE_OVERHEAD_BYTES + 2L * capture.length());
-        Map<String, String> headers = headers(capture.member("headers"));
-        Map<String, String> responseHeaders = headers(capture.member("response_headers"));
+        Map<String, String> headers = headers(capture.findNonNullMember("headers"));
+        Map<String, String> responseHeaders = headers(capture.findNonNullMember("response_headers"));
         batch.reserveHeap((long) HEADER_OVERHEAD_BYTES * (headers.size() + responseHeaders.size()));
         String query = text(capture, "query");
         return new HttpCapture(
@@ -139,7 +139,7 @@ final class RequestRecordJsonDecoder {
 
     /** Reads a captured body. An object or array is stored as JSON text. */
     private static HttpCapture.Body body(LazyJsonValue capture, String name) {
-        LazyJsonValue body = capture.member(name);
+        LazyJsonValue body = capture.findNonNullMember(name);
         String encoding = text(capture, name + "_encoding");
         if (!List.of("", "text", "base64").contains(encoding)) {
             throw ExtensionRequest.invalid(name + "_encoding must be text or base64");
@@ -182,7 +182,7 @@ final class RequestRecordJsonDecoder {
     }
 
     private static String text(LazyJsonValue object, String name) {
-        LazyJsonValue value = object.member(name);
+        LazyJsonValue value = object.findNonNullMember(name);
         return value == null ? "" : text(value);
     }
 

@@ -74,7 +74,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
         private double tokens;
         private long lastRefillMillis;
 
-        synchronized boolean takeToken() {
+        synchronized boolean tryTakeToken() {
             long now = store.nowMillis();
             double seconds = Math.max(0, now - lastRefillMillis) / 1000.0;
             int rate = settings.snapshotsPerSecond();
@@ -85,7 +85,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
             return hasToken;
         }
 
-        synchronized void charge(int bytes) {
+        synchronized void chargeForBytes(int bytes) {
             tokens -= Math.floorDiv(bytes, BYTES_PER_TOKEN);
         }
 
@@ -110,7 +110,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     public void accept(String project, List<HttpCapture.Captured> captures) {
         ProjectState projectState;
         try {
-            projectState = projectState(project);
+            projectState = getOrCreateProjectState(project);
         } catch (SynapException | SynapClientException e) {
             counters.captures.failed.add(captures.size());
             return;
@@ -124,11 +124,11 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
             for (HttpCapture.Captured captured : captures) {
                 boolean isSampled = !captured.capture().headers().containsKey(HttpReplayRequest.REPLAY_HEADER)
                         && policy.shouldKeep(captured.record(), random.nextDouble());
-                if (isSampled && projectState.takeToken()) {
+                if (isSampled && projectState.tryTakeToken()) {
                     events.add(
                             NewEvent.of(StoredHttpCapture.redactAndEncode(captured, HttpRedactor.of(store, settings))));
                     bytes += events.getLast().data().length;
-                    projectState.charge(events.getLast().data().length);
+                    projectState.chargeForBytes(events.getLast().data().length);
                 } else {
                     projectState.count(counts -> isSampled ? counts.dropped : counts.skipped, 1);
                     unsettledCount--;
@@ -136,7 +136,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
                 // Write when the batch is full, or when it holds all captures that remain.
                 if (!events.isEmpty()
                         && (events.size() == Math.min(unsettledCount, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
-                    ensureRoom(project).durable().publishAll(events);
+                    createOrConfigureRoom(project).durable().publishAll(events);
                     projectState.count(counts -> counts.stored, events.size());
                     unsettledCount -= events.size();
                     events = new ArrayList<>();
@@ -149,7 +149,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
         }
     }
 
-    private ProjectState projectState(String project) {
+    private ProjectState getOrCreateProjectState(String project) {
         Map.Entry<String, Long> key = key(project);
         if (!projectStates.containsKey(key)) {
             // Drop the state of projects that were deleted or re-created.
@@ -168,7 +168,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     }
 
     /** Creates the room or adjusts its retention, and returns it. */
-    private RoomHandle ensureRoom(String project) {
+    private RoomHandle createOrConfigureRoom(String project) {
         LogProjectRooms rooms = store.rooms(project);
         long projectRetentionMillis = store.metadata().project(project).retentionMillis();
         RoomSettings roomSettings = RoomSettings.unchanged()
@@ -187,7 +187,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     /** A project's storage usage, and its capture counters in this process. */
     ObjectNode statistics(String project) {
         Optional<RoomInfo> room = store.rooms(project).snapshots().infoIfExists();
-        ProjectState projectState = projectState(project);
+        ProjectState projectState = getOrCreateProjectState(project);
         return SnakeCaseJson.object()
                 .put("snapshots", room.map(RoomInfo::length).orElse(0L))
                 .put("bytes", room.map(RoomInfo::bytes).orElse(0L))
@@ -254,7 +254,8 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
      * @return summaries with the snapshot {@code id} and the request record's fields, whose id is named
      *     {@code request_id}
      */
-    public List<ObjectNode> find(String project, String correlationId, Set<String> requestIds, int limit) {
+    public List<ObjectNode> findRelatedSummaries(
+            String project, String correlationId, Set<String> requestIds, int limit) {
         return scan(project)
                 .filter(snapshot ->
                         (!snapshot.text("request_id").isEmpty() && requestIds.contains(snapshot.text("request_id")))

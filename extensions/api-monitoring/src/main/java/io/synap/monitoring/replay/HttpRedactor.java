@@ -56,7 +56,7 @@ final class HttpRedactor {
             Pattern.compile("\\bname=[\"']([^\"'<>]{1,100})[\"'][^<>]{0,200}?\\b(?:value|content)=[\"']([^\"']++)"));
 
     private final TextRedactor textRedactor;
-    private final int bytesMax;
+    private final int bodyBytesMax;
     private final Set<String> locations = new LinkedHashSet<>();
 
     /**
@@ -73,12 +73,12 @@ final class HttpRedactor {
 
     private HttpRedactor(TextRedactor textRedactor, int bodyBytesMax) {
         this.textRedactor = textRedactor;
-        this.bytesMax = bodyBytesMax;
+        this.bodyBytesMax = bodyBytesMax;
     }
 
     /** Returns a redactor that shares the learned secrets but records its own locations. */
-    HttpRedactor sibling() {
-        return new HttpRedactor(textRedactor, bytesMax);
+    HttpRedactor forkSharingSecrets() {
+        return new HttpRedactor(textRedactor, bodyBytesMax);
     }
 
     static HttpRedactor of(LogProjectStore store, HttpReplaySettings settings) {
@@ -99,7 +99,7 @@ final class HttpRedactor {
     }
 
     /** Returns the kinds of the placeholders inserted so far. */
-    List<String> kinds() {
+    List<String> placeholderKinds() {
         return List.copyOf(textRedactor.counts().keySet());
     }
 
@@ -143,7 +143,7 @@ final class HttpRedactor {
     }
 
     int readBytesMax() {
-        return bytesMax + MARGIN_BYTES;
+        return bodyBytesMax + MARGIN_BYTES;
     }
 
     /**
@@ -168,7 +168,7 @@ final class HttpRedactor {
         });
         String text = redactBody(
                 "/" + prefix + "body", body.text(), headers.getOrDefault("content-type", ""), /* canHaveParts= */ true);
-        boolean isTruncated = body.truncated() || body.text().getBytes(StandardCharsets.UTF_8).length > bytesMax;
+        boolean isTruncated = body.truncated() || body.text().getBytes(StandardCharsets.UTF_8).length > bodyBytesMax;
         return new RedactedHttpMessage(
                 redactedHeaders, isTruncated ? truncateToLimit(text) : text, isTruncated, body.binary());
     }
@@ -176,7 +176,7 @@ final class HttpRedactor {
     /** Truncates the text to the body limit in UTF-8 bytes, without splitting a character. */
     private String truncateToLimit(String text) {
         CharBuffer rest = CharBuffer.wrap(text);
-        var _ = StandardCharsets.UTF_8.newEncoder().encode(rest, ByteBuffer.allocate(bytesMax), true);
+        var _ = StandardCharsets.UTF_8.newEncoder().encode(rest, ByteBuffer.allocate(bodyBytesMax), true);
         return text.substring(0, rest.position());
     }
 

@@ -5,7 +5,7 @@ import static io.synap.monitoring.descriptor.HttpReplayDescriptors.BODY_ENCODING
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.HEADERS;
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.PATH;
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.QUERY;
-import static io.synap.monitoring.descriptor.HttpReplayDescriptors.REDACTED;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.REDACTED_VALUE_HANDLING;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -58,7 +58,7 @@ final class HttpReplayRequest {
     final byte[] body;
 
     /** The headers and query parameters that were omitted because they contain redaction placeholders. */
-    final List<String> omitted = new ArrayList<>();
+    final List<String> omittedLocations = new ArrayList<>();
 
     private final ExtensionRequest request;
     private final Pattern placeholder;
@@ -70,7 +70,7 @@ final class HttpReplayRequest {
     private final String placeholderMode;
 
     /** The locations of placeholders that cause the replay to be refused. */
-    private final List<String> unresolved = new ArrayList<>();
+    private final List<String> unresolvedLocations = new ArrayList<>();
 
     /**
      * Builds and validates the request.
@@ -80,8 +80,8 @@ final class HttpReplayRequest {
     HttpReplayRequest(StoredHttpCapture httpCapture, ExtensionRequest request) {
         this.request = request;
         placeholder = HttpRedactor.placeholderPattern(httpCapture.content().kinds());
-        placeholderMode = request.text(REDACTED, "refuse");
-        if (!REDACTED.choices().contains(placeholderMode)) {
+        placeholderMode = request.text(REDACTED_VALUE_HANDLING, "refuse");
+        if (!REDACTED_VALUE_HANDLING.choices().contains(placeholderMode)) {
             throw ExtensionRequest.invalid("redacted must be refuse, omit or send");
         }
         method = httpCapture.text("method");
@@ -89,7 +89,7 @@ final class HttpReplayRequest {
             throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
         }
         path = request.text(PATH, httpCapture.text("path"), PATH_CHARS_MAX);
-        var _ = checkPlaceholders("/path", path, /* canBeOmitted= */ false);
+        var _ = admitOrRecordPlaceholder("/path", path, /* canBeOmitted= */ false);
         query = buildQuery(httpCapture.content().query());
         buildHeaders(httpCapture.content().request().headers());
         headers.put(REPLAY_HEADER, httpCapture.id());
@@ -98,19 +98,19 @@ final class HttpReplayRequest {
             // Some servers respond with 411 if Content-Length is missing.
             headers.put("content-length", "0");
         }
-        if (!unresolved.isEmpty()) {
+        if (!unresolvedLocations.isEmpty()) {
             throw ReplayTargetAllowlist.refused("the request has placeholders of redacted values in "
-                    + TextTruncation.abridge(String.join(", ", unresolved), 500)
+                    + TextTruncation.abridge(String.join(", ", unresolvedLocations), 500)
                     + "; replace or remove them, or set redacted to omit (headers and query) or send");
         }
     }
 
     /** Returns whether the value may be sent. Otherwise records its location as omitted or unresolved. */
-    private boolean checkPlaceholders(String location, String value, boolean canBeOmitted) {
+    private boolean admitOrRecordPlaceholder(String location, String value, boolean canBeOmitted) {
         if (placeholderMode.equals("send") || !placeholder.matcher(value).find()) {
             return true;
         }
-        (canBeOmitted && placeholderMode.equals("omit") ? omitted : unresolved).add(location);
+        (canBeOmitted && placeholderMode.equals("omit") ? omittedLocations : unresolvedLocations).add(location);
         return false;
     }
 
@@ -137,8 +137,8 @@ final class HttpReplayRequest {
             }
         });
         return pairs.stream()
-                .filter(pair ->
-                        !pair.isEmpty() && checkPlaceholders("/query/" + nameOf(pair), pair, /* canBeOmitted= */ true))
+                .filter(pair -> !pair.isEmpty()
+                        && admitOrRecordPlaceholder("/query/" + nameOf(pair), pair, /* canBeOmitted= */ true))
                 .collect(Collectors.collectingAndThen(
                         Collectors.joining("&"),
                         text -> ExtensionRequest.checkLength("query", text, 4 * TEXT_CHARS_MAX)));
@@ -170,7 +170,7 @@ final class HttpReplayRequest {
             }
         });
         headers.entrySet()
-                .removeIf(header -> !checkPlaceholders(
+                .removeIf(header -> !admitOrRecordPlaceholder(
                         "/headers/" + header.getKey(), header.getKey() + header.getValue(), /* canBeOmitted= */ true));
         headers.forEach((name, value) -> {
             if (!HTTP_TOKEN.matcher(name).matches()
@@ -231,7 +231,7 @@ final class HttpReplayRequest {
         if (request.has(BODY) && bytes.length > BODY_BYTES_MAX) {
             throw ExtensionRequest.invalid("body has at most " + BODY_BYTES_MAX + " bytes");
         }
-        var _ = checkPlaceholders("/body", new String(bytes, StandardCharsets.UTF_8), /* canBeOmitted= */ false);
+        var _ = admitOrRecordPlaceholder("/body", new String(bytes, StandardCharsets.UTF_8), /* canBeOmitted= */ false);
         return bytes;
     }
 }

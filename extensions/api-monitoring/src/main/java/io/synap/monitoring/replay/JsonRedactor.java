@@ -107,7 +107,7 @@ final class JsonRedactor {
 
     private void replace(JsonParser parser, int start, String original, String redacted) {
         if (!redacted.equals(original)) {
-            result.append(text, copiedEnd, start).append(TextNode.valueOf(redacted));
+            result.append(text, /* start= */ copiedEnd, /* end= */ start).append(TextNode.valueOf(redacted));
             copiedEnd = tokenEnd;
             redactor.recordLocation(
                     location, () -> parser.getParsingContext().pathAsPointer().toString());

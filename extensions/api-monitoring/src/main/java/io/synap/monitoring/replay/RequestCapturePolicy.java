@@ -1,11 +1,11 @@
 package io.synap.monitoring.replay;
 
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.DURATION_MS_MIN;
-import static io.synap.monitoring.descriptor.HttpReplayDescriptors.IGNORE;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.IGNORED_PATHS;
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.METHOD;
-import static io.synap.monitoring.descriptor.HttpReplayDescriptors.REPLAY_PATH;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.PATH_GLOB;
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.RULES;
-import static io.synap.monitoring.descriptor.HttpReplayDescriptors.SAMPLE;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.SAMPLE_RATE;
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.STATUS;
 import static io.synap.monitoring.descriptor.HttpReplayDescriptors.TARGET;
 
@@ -72,12 +72,12 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
         return new RequestCapturePolicy(
                 request.has(RULES) ? parseRules(request) : rules,
                 request.text(TARGET, target),
-                request.has(IGNORE) ? parseIgnoredPaths(request) : ignore);
+                request.has(IGNORED_PATHS) ? parseIgnoredPaths(request) : ignore);
     }
 
     /** Parses and validates the {@code ignore} argument. */
     static List<String> parseIgnoredPaths(ExtensionRequest request) {
-        return request.list(IGNORE, ITEMS_MAX).stream()
+        return request.arrayOrCommaList(IGNORED_PATHS, ITEMS_MAX).stream()
                 .map(text -> PathGlob.of("a path to ignore", text).text())
                 .toList();
     }
@@ -110,12 +110,13 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
             throw ExtensionRequest.invalid("status must be such as 404, 5xx or 404,5xx");
         }
         JsonNode sample = ruleArguments.arguments().path("sample");
-        if (ruleArguments.has(SAMPLE) && !(sample.isNumber() && sample.asDouble() >= 0 && sample.asDouble() <= 1)) {
+        if (ruleArguments.has(SAMPLE_RATE)
+                && !(sample.isNumber() && sample.asDouble() >= 0 && sample.asDouble() <= 1)) {
             throw ExtensionRequest.invalid("sample must be a number from 0 to 1");
         }
         return new Rule(
                 method,
-                PathGlob.of("path", ruleArguments.text(REPLAY_PATH, "/**")).text(),
+                PathGlob.of("path", ruleArguments.text(PATH_GLOB, "/**")).text(),
                 status,
                 ruleArguments.integer(DURATION_MS_MIN, 0),
                 sample.asDouble(1));

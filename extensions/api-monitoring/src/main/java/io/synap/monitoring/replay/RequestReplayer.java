@@ -93,7 +93,7 @@ final class RequestReplayer {
         HttpReplayRequest replayRequest = new HttpReplayRequest(httpCapture, request);
         // Collect the secrets that the caller supplied, so that they are also redacted if the response echoes them. The
         // body is redacted only for this side effect.
-        HttpRedactor requestRedactor = redactor.sibling();
+        HttpRedactor requestRedactor = redactor.forkSharingSecrets();
         requestRedactor.learnSecrets(replayRequest.headers);
         requestRedactor.redactMessage(
                 "",
@@ -124,15 +124,15 @@ final class RequestReplayer {
                 redactor.redactInTwoPasses(() -> redactor.redactMessage("response_", response.headers, body));
         replayed.addTo(json, "response_");
         json.set("redacted", SnakeCaseJson.tree(redactor.locations()));
-        json.set("omitted", SnakeCaseJson.tree(replayRequest.omitted));
+        json.set("omitted", SnakeCaseJson.tree(replayRequest.omittedLocations));
         StoredHttpCapture.Content recorded = httpCapture.content();
-        Pattern placeholder =
-                HttpRedactor.placeholderPattern(Stream.concat(recorded.kinds().stream(), redactor.kinds().stream())
+        Pattern placeholder = HttpRedactor.placeholderPattern(
+                Stream.concat(recorded.kinds().stream(), redactor.placeholderKinds().stream())
                         .toList());
         int status = httpCapture.summary().path("status").asInt();
         return json.set(
                 "comparison",
-                ResponseComparison.of(
+                ResponseComparison.compare(
                         status, recorded.response(), response.status, replayed, ignoredPaths, placeholder));
     }
 

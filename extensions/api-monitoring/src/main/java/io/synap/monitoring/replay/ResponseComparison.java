@@ -55,7 +55,7 @@ final class ResponseComparison {
     }
 
     /** @param placeholder matches redaction placeholders */
-    static ObjectNode of(
+    static ObjectNode compare(
             int recordedStatus,
             RedactedHttpMessage recorded,
             int status,
@@ -87,20 +87,20 @@ final class ResponseComparison {
             isSameStructure = isBinary;
             return isBinary ? "binary" : "truncated";
         }
-        JsonNode before = parse(recorded.body());
-        JsonNode after = parse(replayed.body());
-        if (before.isMissingNode() != after.isMissingNode()) {
+        JsonNode recordedJson = parse(recorded.body());
+        JsonNode replayedJson = parse(replayed.body());
+        if (recordedJson.isMissingNode() != replayedJson.isMissingNode()) {
             addStructuralDifference("type_changed", "")
-                    .put("recorded", before.isMissingNode() ? "text" : typeNames(List.of(before)))
-                    .put("replayed", after.isMissingNode() ? "text" : typeNames(List.of(after)));
+                    .put("recorded", recordedJson.isMissingNode() ? "text" : typeNames(List.of(recordedJson)))
+                    .put("replayed", replayedJson.isMissingNode() ? "text" : typeNames(List.of(replayedJson)));
             return "text";
         }
-        if (before.isMissingNode()) {
+        if (recordedJson.isMissingNode()) {
             compareValues("", "", TextNode.valueOf(recorded.body()), TextNode.valueOf(replayed.body()));
             return "text";
         }
-        compareStructure("", List.of(before), List.of(after));
-        compareValues("", "", before, after);
+        compareStructure("", List.of(recordedJson), List.of(replayedJson));
+        compareValues("", "", recordedJson, replayedJson);
         return "json";
     }
 
@@ -115,76 +115,85 @@ final class ResponseComparison {
     }
 
     /** Compares types recursively. Each list holds all values of one response at this structural path. */
-    private void compareStructure(String path, List<JsonNode> before, List<JsonNode> after) {
+    private void compareStructure(String path, List<JsonNode> recorded, List<JsonNode> replayed) {
         if (isIgnored(path)) {
             return;
         }
-        if (before.isEmpty() || after.isEmpty()) {
-            addStructuralDifference(before.isEmpty() ? "added" : "removed", path)
-                    .put(before.isEmpty() ? "replayed" : "recorded", typeNames(before.isEmpty() ? after : before));
+        if (recorded.isEmpty() || replayed.isEmpty()) {
+            addStructuralDifference(recorded.isEmpty() ? "added" : "removed", path)
+                    .put(
+                            recorded.isEmpty() ? "replayed" : "recorded",
+                            typeNames(recorded.isEmpty() ? replayed : recorded));
             return;
         }
-        if (!typeNames(before).equals(typeNames(after))) {
+        if (!typeNames(recorded).equals(typeNames(replayed))) {
             addStructuralDifference("type_changed", path)
-                    .put("recorded", typeNames(before))
-                    .put("replayed", typeNames(after));
+                    .put("recorded", typeNames(recorded))
+                    .put("replayed", typeNames(replayed));
         }
-        if (before.stream().anyMatch(JsonNode::isObject) && after.stream().anyMatch(JsonNode::isObject)) {
-            Map<String, List<JsonNode>> fieldsBefore = fields(before);
-            Map<String, List<JsonNode>> fieldsAfter = fields(after);
-            for (String name : union(fieldsBefore.keySet().stream(), fieldsAfter.keySet().stream())) {
+        if (recorded.stream().anyMatch(JsonNode::isObject) && replayed.stream().anyMatch(JsonNode::isObject)) {
+            Map<String, List<JsonNode>> recordedFields = fields(recorded);
+            Map<String, List<JsonNode>> replayedFields = fields(replayed);
+            for (String name : union(recordedFields.keySet().stream(), replayedFields.keySet().stream())) {
                 compareStructure(
                         childPath(path, name),
-                        fieldsBefore.getOrDefault(name, List.of()),
-                        fieldsAfter.getOrDefault(name, List.of()));
+                        recordedFields.getOrDefault(name, List.of()),
+                        replayedFields.getOrDefault(name, List.of()));
             }
         }
         // The element type of an empty array is unknown.
-        List<JsonNode> elementsBefore = elements(before);
-        List<JsonNode> elementsAfter = elements(after);
-        if (!elementsBefore.isEmpty() && !elementsAfter.isEmpty()) {
-            compareStructure(childPath(path, "*"), elementsBefore, elementsAfter);
+        List<JsonNode> recordedElements = elements(recorded);
+        List<JsonNode> replayedElements = elements(replayed);
+        if (!recordedElements.isEmpty() && !replayedElements.isEmpty()) {
+            compareStructure(childPath(path, "*"), recordedElements, replayedElements);
         }
     }
 
     /** @param structuralPath the path with array indexes replaced by {@code *} */
-    private void compareValues(String path, String structuralPath, JsonNode before, JsonNode after) {
-        if (before.equals(after) || isIgnored(path)) {
+    private void compareValues(String path, String structuralPath, JsonNode recorded, JsonNode replayed) {
+        if (recorded.equals(replayed) || isIgnored(path)) {
             return;
         }
-        if (before.isObject() && after.isObject()) {
+        if (recorded.isObject() && replayed.isObject()) {
             for (String name : union(
-                    before.propertyStream().map(Map.Entry::getKey),
-                    after.propertyStream().map(Map.Entry::getKey))) {
+                    recorded.propertyStream().map(Map.Entry::getKey),
+                    replayed.propertyStream().map(Map.Entry::getKey))) {
                 compareValues(
-                        childPath(path, name), childPath(structuralPath, name), before.path(name), after.path(name));
+                        childPath(path, name),
+                        childPath(structuralPath, name),
+                        recorded.path(name),
+                        replayed.path(name));
             }
-        } else if (before.isArray() && after.isArray()) {
-            for (int i = 0; i < Math.max(before.size(), after.size()); i++) {
+        } else if (recorded.isArray() && replayed.isArray()) {
+            for (int i = 0; i < Math.max(recorded.size(), replayed.size()); i++) {
                 compareValues(
                         childPath(path, Integer.toString(i)),
                         childPath(structuralPath, "*"),
-                        before.path(i),
-                        after.path(i));
+                        recorded.path(i),
+                        replayed.path(i));
             }
-        } else if (!(before.getNodeType() != after.getNodeType() && structuralPaths.contains(structuralPath))
-                && !isSame(before, after)) {
+        } else if (!(recorded.getNodeType() != replayed.getNodeType() && structuralPaths.contains(structuralPath))
+                && !scalarsMatch(recorded, replayed)) {
             isSameValues = false;
-            addDifference("changed", path).put("recorded", abridgedJson(before)).put("replayed", abridgedJson(after));
+            addDifference("changed", path)
+                    .put("recorded", abridgedJson(recorded))
+                    .put("replayed", abridgedJson(replayed));
         }
     }
 
     /** Compares scalars. A redacted value is unknown, so it matches any string. */
-    private boolean isSame(JsonNode before, JsonNode after) {
-        if (before.isNumber() && after.isNumber()) {
-            return before.decimalValue().compareTo(after.decimalValue()) == 0;
+    private boolean scalarsMatch(JsonNode recorded, JsonNode replayed) {
+        if (recorded.isNumber() && replayed.isNumber()) {
+            return recorded.decimalValue().compareTo(replayed.decimalValue()) == 0;
         }
-        if (!before.isTextual() || !after.isTextual()) {
+        if (!recorded.isTextual() || !replayed.isTextual()) {
             return false;
         }
-        String maskedBefore = placeholder.matcher(before.asText()).replaceAll("[secret]");
-        String maskedAfter = placeholder.matcher(after.asText()).replaceAll("[secret]");
-        return maskedBefore.equals(maskedAfter) || maskedBefore.equals("[secret]") || maskedAfter.equals("[secret]");
+        String maskedRecorded = placeholder.matcher(recorded.asText()).replaceAll("[secret]");
+        String maskedReplayed = placeholder.matcher(replayed.asText()).replaceAll("[secret]");
+        return maskedRecorded.equals(maskedReplayed)
+                || maskedRecorded.equals("[secret]")
+                || maskedReplayed.equals("[secret]");
     }
 
     private ObjectNode addStructuralDifference(String listName, String path) {

@@ -123,7 +123,11 @@ final class StoredHttpCapture {
         data.writeBytes(SnakeCaseJson.write(summary));
         data.write('\n');
         data.writeBytes(SnakeCaseJson.write(new Content(
-                content.query(), content.request(), content.response(), redactor.locations(), redactor.kinds())));
+                content.query(),
+                content.request(),
+                content.response(),
+                redactor.locations(),
+                redactor.placeholderKinds())));
         return data.toByteArray();
     }
 

@@ -72,7 +72,7 @@ public final class RequestRecordCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        request.checkRange();
+        request.checkTimeRange();
         long from = request.time(FROM, Long.MIN_VALUE);
         long to = request.time(TO, Long.MAX_VALUE);
         Predicate<RequestRow> filter = LIST_SCHEMA

@@ -20,6 +20,9 @@ import java.util.function.Function;
  * <p>The row and columnar formats hold the same values. In the row format, all columns write to one buffer.
  */
 public final class RequestRecordEncoder {
+    private static final int TIME_COLUMN = 0;
+    private static final int DURATION_COLUMN = 1;
+    private static final int MASK_COLUMN = 2;
     public static final String TYPE = "requests";
 
     static final int VERSION = 1;
@@ -69,7 +72,7 @@ public final class RequestRecordEncoder {
     private int count;
 
     /** The total length of the changed paths and ids before prefix compression. */
-    private int chars;
+    private int pathAndIdChars;
 
     private HttpRequestRecord previous = DELTA_BASE;
 
@@ -99,10 +102,10 @@ public final class RequestRecordEncoder {
      * Converts a row event from {@link #toEvent} to the columnar format, which needs feature level (data format
      * version) 7. Returns the original if it is no larger or exceeds the columnar limits.
      */
-    static NewEvent<byte[]> toColumnar(NewEvent<byte[]> rows) {
+    static NewEvent<byte[]> toColumnarIfSmaller(NewEvent<byte[]> rows) {
         RequestRecordEncoder batch = new RequestRecordEncoder(true);
         RequestRecordDecoder.read(rows.data(), /* includesPathsAndIds= */ true, batch::add);
-        if (batch.count > BATCH_RECORDS_MAX || batch.chars > COLUMN_CHARS_MAX) {
+        if (batch.count > BATCH_RECORDS_MAX || batch.pathAndIdChars > COLUMN_CHARS_MAX) {
             return rows;
         }
         List<ColumnWriter> writers = List.of(batch.columns);
@@ -127,11 +130,11 @@ public final class RequestRecordEncoder {
 
     /** Appends a record. Runs on event loops for every request, so the common case does not allocate. */
     public void add(HttpRequestRecord record) {
-        columns[0].writeZigZag(record.timeMillis() - previous.timeMillis());
+        columns[TIME_COLUMN].writeZigZag(record.timeMillis() - previous.timeMillis());
         fromMillis = Math.min(fromMillis, record.timeMillis());
         toMillis = Math.max(toMillis, record.timeMillis());
-        columns[1].writeVarint(record.durationMicros());
-        ColumnWriter masks = columns[2];
+        columns[DURATION_COLUMN].writeVarint(record.durationMicros());
+        ColumnWriter masks = columns[MASK_COLUMN];
         // Reserve space for the change mask, which is known only after the fields are written.
         int maskPosition = masks.length();
         for (int i = 0; i < MASK_BYTES; i++) {
@@ -139,9 +142,9 @@ public final class RequestRecordEncoder {
         }
         changeMask = 0;
         fieldIndex = 0;
-        writeNumber(record.status(), previous.status());
-        writeNumber(record.requestBytes(), previous.requestBytes());
-        writeNumber(record.responseBytes(), previous.responseBytes());
+        writeNumberIfChanged(record.status(), previous.status());
+        writeNumberIfChanged(record.requestBytes(), previous.requestBytes());
+        writeNumberIfChanged(record.responseBytes(), previous.responseBytes());
         writeDictionaryField(record.method(), previous.method());
         writeDictionaryField(record.endpoint(), previous.endpoint());
         writeDictionaryField(record.service(), previous.service());
@@ -187,7 +190,7 @@ public final class RequestRecordEncoder {
 
     /** Whether the batch has reached one of its size limits. */
     public boolean isFull() {
-        return bytes() >= BATCH_BYTES_MAX || count >= BATCH_RECORDS_MAX || chars >= BATCH_CHARS_MAX;
+        return bytes() >= BATCH_BYTES_MAX || count >= BATCH_RECORDS_MAX || pathAndIdChars >= BATCH_CHARS_MAX;
     }
 
     public NewEvent<byte[]> toEvent() {
@@ -212,7 +215,7 @@ public final class RequestRecordEncoder {
         return differs;
     }
 
-    private void writeNumber(long number, long previousValue) {
+    private void writeNumberIfChanged(long number, long previousValue) {
         if (beginField(number != previousValue)) {
             out.writeVarint(number);
         }
@@ -236,13 +239,13 @@ public final class RequestRecordEncoder {
             }
             out.writeVarint(prefixLength);
             out.writeString(text, prefixLength);
-            chars += text.length();
+            pathAndIdChars += text.length();
         }
     }
 
     @SuppressWarnings("EnumOrdinal") // The ordinals are part of the storage format.
     private void writeLocation(GeoLocation geo) {
-        if (writeReference(locationDictionary, geo)) {
+        if (writeIndexOrRegister(locationDictionary, geo)) {
             out.writeVarint(geo.source().ordinal());
             writeDictionaryString(geo.country());
             writeDictionaryString(geo.region());
@@ -261,7 +264,7 @@ public final class RequestRecordEncoder {
     }
 
     private void writeDictionaryString(String text) {
-        if (writeReference(stringDictionary, text)) {
+        if (writeIndexOrRegister(stringDictionary, text)) {
             out.writeString(text);
         }
     }
@@ -270,7 +273,7 @@ public final class RequestRecordEncoder {
      * Writes the value's dictionary index. For an unseen value, writes 0 and returns true; the caller must then write
      * the value.
      */
-    private <T> boolean writeReference(Map<T, Integer> dictionary, T value) {
+    private <T> boolean writeIndexOrRegister(Map<T, Integer> dictionary, T value) {
         Integer reference = dictionary.get(value);
         if (reference == null) {
             dictionary.put(value, dictionary.size() + 1);

@@ -80,7 +80,7 @@ public final class RequestRecordStore {
                 .publishAll(
                         hasHistory
                                 ? batches.stream()
-                                        .map(RequestRecordEncoder::toColumnar)
+                                        .map(RequestRecordEncoder::toColumnarIfSmaller)
                                         .toList()
                                 : batches);
         var _ = store.client().pubsub().publish(CHANNEL, project);

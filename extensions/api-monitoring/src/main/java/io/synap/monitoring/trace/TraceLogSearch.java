@@ -47,9 +47,9 @@ final class TraceLogSearch implements TraceSearchState.Scan {
         Map<String, Set<String>> valuesByField = new HashMap<>(Map.of("trace_id", ids));
         Set<String> requestIds = withNodeIds(ids, searchState.nodes(TraceTreeNode.Kind.REQUEST));
         Set<String> jobIds = withNodeIds(ids, searchState.nodes(TraceTreeNode.Kind.JOB));
-        CORRELATION.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTES + name, ids));
-        REQUEST.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTES + name, requestIds));
-        JOB.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTES + name, jobIds));
+        CORRELATION.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTE_PREFIX + name, ids));
+        REQUEST.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTE_PREFIX + name, requestIds));
+        JOB.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTE_PREFIX + name, jobIds));
         return valuesByField;
     }
 

@@ -92,7 +92,8 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
         Set<ObjectNode> snapshots = new LinkedHashSet<>();
         correlationIds.stream()
                 .limit(TraceCommands.IDS_MAX + 1)
-                .forEach(id -> snapshots.addAll(captureStore.find(project, id, requestIds, SNAPSHOTS_MAX)));
+                .forEach(id ->
+                        snapshots.addAll(captureStore.findRelatedSummaries(project, id, requestIds, SNAPSHOTS_MAX)));
         for (ObjectNode snapshot : snapshots) {
             requests.stream()
                     .filter(request -> !request.json.has("snapshot_id") && isSnapshotOf(snapshot, request.json))

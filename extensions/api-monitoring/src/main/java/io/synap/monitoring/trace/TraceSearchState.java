@@ -49,7 +49,7 @@ final class TraceSearchState {
     private long deadlineNanos;
 
     TraceSearchState(ExtensionRequest request, List<String> projects) {
-        request.checkRange();
+        request.checkTimeRange();
         this.caller = request.caller();
         this.projects = projects;
         fromMillis = request.time(FROM, Long.MIN_VALUE);

@@ -61,20 +61,21 @@ public final class RequestMetricCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(RequestMetricDescriptors.LIST_METRICS, this::list);
+        handlers.add(RequestMetricDescriptors.LIST_METRICS, this::listWindows);
         handlers.add(RequestMetricDescriptors.GET_AGGREGATE, this::aggregate);
-        handlers.add(RequestMetricDescriptors.LIST_ENDPOINTS, this::endpoints);
-        handlers.add(RequestMetricDescriptors.LIST_COUNTRIES, this::countries);
-        handlers.add(RequestMetricDescriptors.LIST_STATUS, this::status);
+        handlers.add(RequestMetricDescriptors.LIST_ENDPOINTS, this::listEndpoints);
+        handlers.add(RequestMetricDescriptors.LIST_COUNTRIES, this::listCountries);
+        handlers.add(RequestMetricDescriptors.LIST_STATUS, this::listRollupProgress);
     }
 
-    private List<String> projects(ExtensionRequest request) {
+    private List<String> readableProjects(ExtensionRequest request) {
         return RollupQuery.projects(
                 store, request.arguments(), id -> request.caller().hasPermission(Permission.READ, id));
     }
 
     private RollupQuery newQuery(ExtensionRequest request) {
-        return new RollupQuery(store, projects(request), EndpointKey.filterIgnoringOtherFields(request.arguments()));
+        return new RollupQuery(
+                store, readableProjects(request), EndpointKey.filterIgnoringOtherFields(request.arguments()));
     }
 
     /** Returns the requested time range, which is one hour long by default. */
@@ -82,7 +83,7 @@ public final class RequestMetricCommands {
         return QueryTimeRange.of(request, store.nowMillis(), RollupResolution.HOUR.millis);
     }
 
-    private ExtensionReply list(ExtensionRequest request) {
+    private ExtensionReply listWindows(ExtensionRequest request) {
         long windowMillis = Math.max(RollupResolution.MINUTE.millis, QueryTimeRange.parseWindowSize(request));
         RollupResolution resolution = RollupResolution.coarsestDividing(windowMillis);
         if (windowMillis != resolution.millis) {
@@ -105,7 +106,7 @@ public final class RequestMetricCommands {
 
     /** Returns a time series with one point per window, and the total over the range. */
     private ExtensionReply aggregate(ExtensionRequest request) {
-        RollupQuery query = new RollupQuery(store, projects(request), EndpointKey.filter(request.arguments()));
+        RollupQuery query = new RollupQuery(store, readableProjects(request), EndpointKey.filter(request.arguments()));
         // The size is 0 if the request has no windowSize.
         long requestedWindowMillis = QueryTimeRange.parseWindowSize(request);
         QueryTimeRange range = range(request)
@@ -161,7 +162,7 @@ public final class RequestMetricCommands {
                 * RollupResolution.MINUTE.millis;
     }
 
-    private ExtensionReply endpoints(ExtensionRequest request) {
+    private ExtensionReply listEndpoints(ExtensionRequest request) {
         // Validate the filters before reading any windows.
         var _ = EndpointMetricsRow.RANGE_SCHEMA.filter(request.arguments());
         RollupQuery query = newQuery(request);
@@ -184,7 +185,7 @@ public final class RequestMetricCommands {
                 EndpointMetricsRow.RANGE_SCHEMA.query(request, rows, EndpointMetricsRow::json), range, query);
     }
 
-    private ExtensionReply countries(ExtensionRequest request) {
+    private ExtensionReply listCountries(ExtensionRequest request) {
         RollupQuery query = newQuery(request);
         QueryTimeRange range = range(request).widenToRetained(query, RollupResolution.DAY);
         RequestAggregate total = new RequestAggregate();
@@ -212,10 +213,10 @@ public final class RequestMetricCommands {
         return list;
     }
 
-    private ExtensionReply status(ExtensionRequest request) {
-        Stream<Status> statuses = projects(request).stream().map(project -> {
+    private ExtensionReply listRollupProgress(ExtensionRequest request) {
+        Stream<Status> statuses = readableProjects(request).stream().map(project -> {
             RollupCheckpoint.Counts counts =
-                    new RollupStore(store, project).checkpoint().counts();
+                    new RollupStore(store, project).readCheckpoint().counts();
             return new Status(
                     project,
                     counts.folded(),

@@ -76,7 +76,7 @@ public final class RequestMetricFeed {
             RollupStore rollupStore = new RollupStore(store, pending.project());
             rollupStore
                     .windows(
-                            rollupStore.snapshot(open -> open.span().equals(interval)),
+                            rollupStore.readSnapshot(open -> open.span().equals(interval)),
                             RollupResolution.MINUTE,
                             interval.startMs(),
                             interval.endMs())
@@ -101,12 +101,12 @@ public final class RequestMetricFeed {
         positions.keySet().retainAll(Set.copyOf(projects));
         long earliestStartMillis = hasStarted ? 0 : RollupResolution.MINUTE.floor(store.nowMillis());
         hasStarted = true;
-        RollupStore.openRooms(store, projects).forEach((project, room) -> {
+        RollupStore.listOpenWindowRooms(store, projects).forEach((project, room) -> {
             Position saved = positions.get(project);
             // Commit numbers restart when a project is recreated.
             Position previous = saved == null || saved.epoch() != room.epoch() ? Position.NONE : saved;
             if (previous.nextOffset() != room.nextOffset()) {
-                RollupCheckpoint checkpoint = new RollupStore(store, project).checkpoint();
+                RollupCheckpoint checkpoint = new RollupStore(store, project).readCheckpoint();
                 positions.put(project, new Position(room.epoch(), room.nextOffset(), checkpoint.commit()));
                 checkpoint.open().stream()
                         .filter(open -> open.span().level() == RollupResolution.MINUTE)

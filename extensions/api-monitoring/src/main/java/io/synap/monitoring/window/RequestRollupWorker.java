@@ -244,7 +244,7 @@ public final class RequestRollupWorker {
             records += outcome.aggregatedRecords();
             sealed += outcome.sealedWindows();
         } while (outcome.dueMillis() == 0
-                && (!outcome.hasBacklog() || rollupStore.checkpoint().offset() < endOffset));
+                && (!outcome.hasBacklog() || rollupStore.readCheckpoint().offset() < endOffset));
         wake(project);
         return new Processed(
                 1,

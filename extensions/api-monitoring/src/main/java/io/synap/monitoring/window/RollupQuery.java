@@ -59,7 +59,7 @@ public final class RollupQuery {
                 .activeProjectIds()
                 .filter(withRequests::contains)
                 .filter(mayRead)
-                .filter(LogRecordQuery.projects(arguments))
+                .filter(LogRecordQuery.compileProjectFilter(arguments))
                 .sorted()
                 .toList();
     }
@@ -67,7 +67,9 @@ public final class RollupQuery {
     /** Returns the age of the project's oldest unaggregated batch, or 0 if there is none. */
     public static long lagMillis(LogProjectStore store, String project) {
         return new RequestRecordStore(store, project)
-                .read(From.offset(new RollupStore(store, project).checkpoint().offset())).stream()
+                        .read(From.offset(
+                                new RollupStore(store, project).readCheckpoint().offset()))
+                        .stream()
                         .mapToLong(event -> Math.max(0, store.nowMillis() - LogProjectRooms.receivedMillis(event)))
                         .findFirst()
                         .orElse(0);
@@ -154,7 +156,7 @@ public final class RollupQuery {
 
     /** Reads a consistent view of the windows that overlap the range and are not final yet. */
     private static RollupStore.Snapshot snapshot(RollupStore rollupStore, long fromMillis, long toMillis) {
-        return rollupStore.snapshot(
+        return rollupStore.readSnapshot(
                 open -> open.span().endMs() > fromMillis && open.span().startMs() < toMillis);
     }
 

@@ -54,19 +54,20 @@ final class RollupStore {
 
     private final LogProjectStore store;
     private final String project;
-    private final CompactedTable openRoom;
+    private final CompactedTable openWindowRoom;
 
     RollupStore(LogProjectStore store, String project) {
         this.store = store;
         this.project = project;
-        this.openRoom = new CompactedTable(store.client(), LogProjectRooms.windows("open", project));
+        this.openWindowRoom =
+                new CompactedTable(store.client(), LogProjectRooms.metricWindowsRoomName("open", project));
     }
 
     /** Returns the existing open-window rooms by project, using a single server call. */
-    static Map<String, RoomInfo> openRooms(LogProjectStore store, List<String> projects) {
-        String prefix = LogProjectRooms.windows("open", "");
+    static Map<String, RoomInfo> listOpenWindowRooms(LogProjectStore store, List<String> projects) {
+        String prefix = LogProjectRooms.metricWindowsRoomName("open", "");
         Stream<RoomInfo> roomInfos = projects.size() == 1
-                ? new RollupStore(store, projects.getFirst()).openRoom.infoIfExists().stream()
+                ? new RollupStore(store, projects.getFirst()).openWindowRoom.infoIfExists().stream()
                 : store.client().rooms().blocking().list(prefix);
         Map<String, RoomInfo> roomsByProject = new HashMap<>();
         roomInfos.forEach(room -> roomsByProject.put(room.room().substring(prefix.length()), room));
@@ -74,8 +75,8 @@ final class RollupStore {
         return roomsByProject;
     }
 
-    private RoomHandle room(RollupResolution resolution) {
-        return new RoomHandle(store.client(), LogProjectRooms.windows(resolution.text(), project));
+    private RoomHandle sealedWindowRoom(RollupResolution resolution) {
+        return new RoomHandle(store.client(), LogProjectRooms.metricWindowsRoomName(resolution.text(), project));
     }
 
     /** Returns the info of the request record room, if it exists. */
@@ -84,18 +85,21 @@ final class RollupStore {
     }
 
     /** Returns the rollup's progress: its input offset, its commit number and the offsets of the open windows. */
-    RollupCheckpoint checkpoint() {
-        return snapshot(_ -> false).checkpoint();
+    RollupCheckpoint readCheckpoint() {
+        return readSnapshot(_ -> false).checkpoint();
     }
 
     /** Reads the latest checkpoint and those of its open windows that match the filter. */
-    Snapshot snapshot(Predicate<RollupCheckpoint.Open> filter) {
+    Snapshot readSnapshot(Predicate<RollupCheckpoint.Open> filter) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            if (openRoom.infoIfExists().filter(room -> room.entriesAdded() > 0).isEmpty()) {
+            if (openWindowRoom
+                    .infoIfExists()
+                    .filter(room -> room.entriesAdded() > 0)
+                    .isEmpty()) {
                 return new Snapshot(RollupCheckpoint.NONE, List.of());
             }
             try {
-                RoomEvent<byte[]> last = openRoom.first(From.last()).orElse(null);
+                RoomEvent<byte[]> last = openWindowRoom.first(From.last()).orElse(null);
                 if (last == null || !last.type().orElse("").equals(CHECKPOINT_TYPE)) {
                     continue;
                 }
@@ -105,7 +109,7 @@ final class RollupStore {
                         checkpoint,
                         checkpoint.open().stream()
                                 .filter(filter)
-                                .map(this::read)
+                                .map(this::readOpenWindow)
                                 .toList());
             } catch (SynapClientException e) {
                 if (!e.is(ErrorCode.EVENT_NOT_FOUND) && !e.is(ErrorCode.ROOM_NOT_FOUND)) {
@@ -116,9 +120,9 @@ final class RollupStore {
         throw new SynapException(ErrorCode.OVERLOADED, "the open windows of " + project + " cannot be read; try again");
     }
 
-    RollupWindow read(RollupCheckpoint.Open open) {
+    RollupWindow readOpenWindow(RollupCheckpoint.Open open) {
         return RollupWindow.decode(
-                project, open.span(), openRoom.get(open.offset()).value());
+                project, open.span(), openWindowRoom.get(open.offset()).value());
     }
 
     /**
@@ -129,7 +133,7 @@ final class RollupStore {
      */
     void commit(RollupCheckpoint previous, Collection<RollupWindow> changed, RollupCheckpoint next) {
         if (previous.commit() == 0) {
-            store.metadata().addToProject(project, openRoom::create);
+            store.metadata().addToProject(project, openWindowRoom::create);
         }
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (RollupWindow window : changed) {
@@ -141,7 +145,7 @@ final class RollupStore {
         for (int i = 0; i < events.size(); i++) {
             events.set(i, events.get(i).streamId(next.commit() + "-" + i));
         }
-        long checkpointOffset = openRoom.publishAll(events).getLast().offset();
+        long checkpointOffset = openWindowRoom.publishAll(events).getLast().offset();
         if (next.sealedMs() != previous.sealedMs()) {
             removeSealed(previous, next.withAbsoluteOffsets(checkpointOffset), checkpointOffset);
         }
@@ -151,7 +155,7 @@ final class RollupStore {
     private void removeSealed(RollupCheckpoint previous, RollupCheckpoint next, long checkpointOffset) {
         for (RollupCheckpoint.Open window : previous.open()) {
             if (window.span().endMs() <= next.sealedMs()) {
-                openRoom.removeIfPresent(window.offset());
+                openWindowRoom.removeIfPresent(window.offset());
             }
         }
         // Also trim sealed windows left behind by a crash.
@@ -159,22 +163,22 @@ final class RollupStore {
                 .mapToLong(RollupCheckpoint.Open::offset)
                 .min()
                 .orElse(checkpointOffset);
-        var _ = openRoom.trim(new Trim.BeforeOffset(first));
+        var _ = openWindowRoom.trim(new Trim.BeforeOffset(first));
     }
 
     /** Stores a final window. Idempotent, so it can be repeated after a crash. */
-    void seal(RollupWindow window, RollupSettings settings) {
+    void storeSealedWindow(RollupWindow window, RollupSettings settings) {
         RollupResolution resolution = window.interval().level();
         ensureRoom(resolution, settings);
         NewEvent<byte[]> event = NewEvent.of(window.encode())
                 .type("window")
                 .field(
                         PREVIOUS_END_FIELD,
-                        Long.toString(
-                                lastWindowEndMillis(resolution, room(resolution).info())))
+                        Long.toString(lastWindowEndMillis(
+                                resolution, sealedWindowRoom(resolution).info())))
                 .streamId(window.interval().startMs() + "-1");
         StorageCalls.runIgnoring(
-                ErrorCode.EVENT_ID_TOO_SMALL, () -> room(resolution).publish(event));
+                ErrorCode.EVENT_ID_TOO_SMALL, () -> sealedWindowRoom(resolution).publish(event));
     }
 
     private static long lastWindowEndMillis(RollupResolution resolution, RoomInfo room) {
@@ -184,7 +188,8 @@ final class RollupStore {
     private void ensureRoom(RollupResolution resolution, RollupSettings settings) {
         RollupSettings.WindowRetention limits = resolution.retention(settings);
         RoomSettings retention = RoomSettings.unchanged().keepFor(limits.age()).keepBytes(limits.bytes());
-        store.metadata().addToProject(project, () -> room(resolution).getOrCreate(retention));
+        store.metadata()
+                .addToProject(project, () -> sealedWindowRoom(resolution).getOrCreate(retention));
     }
 
     /**
@@ -192,13 +197,13 @@ final class RollupStore {
      * because the room's own retention only knows when a window was sealed.
      */
     long applyRetention(RollupResolution resolution, RollupSettings settings) {
-        if (room(resolution).infoIfExists().isEmpty()) {
+        if (sealedWindowRoom(resolution).infoIfExists().isEmpty()) {
             return 0;
         }
         ensureRoom(resolution, settings);
         long age = resolution.retention(settings).age().toMillis();
         long startMillis = Math.max(0, store.nowMillis() - age - resolution.millis);
-        return room(resolution).trim(new Trim.BeforeStreamId(startMillis + "-0"));
+        return sealedWindowRoom(resolution).trim(new Trim.BeforeStreamId(startMillis + "-0"));
     }
 
     /**
@@ -206,10 +211,10 @@ final class RollupStore {
      * window, or 0 if none was removed.
      */
     long retainedFromMillis(RollupResolution resolution) {
-        return room(resolution)
+        return sealedWindowRoom(resolution)
                 .infoIfExists()
                 .filter(room -> room.length() < room.entriesAdded())
-                .map(room -> room(resolution)
+                .map(room -> sealedWindowRoom(resolution)
                         .first(From.first())
                         .map(first -> Long.parseLong(first.fields().getOrDefault(PREVIOUS_END_FIELD, "0")))
                         .orElse(lastWindowEndMillis(resolution, room)))
@@ -252,7 +257,7 @@ final class RollupStore {
     private List<RoomEvent<byte[]>> readPageBefore(RollupResolution resolution, long millis) {
         ReadOptions options =
                 ReadOptions.backwardsFrom(From.streamId(millis + "-0")).limit(PAGE_EVENTS);
-        return room(resolution).readIfExists(options).events().stream()
+        return sealedWindowRoom(resolution).readIfExists(options).events().stream()
                 .filter(event -> startMillis(event) < millis)
                 .toList();
     }

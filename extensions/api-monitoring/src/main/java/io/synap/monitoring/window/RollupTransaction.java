@@ -107,7 +107,7 @@ final class RollupTransaction {
         rollupStore = new RollupStore(store, project);
         graceMillis = settings.grace().toMillis();
         this.watermarkMillis = watermarkMillis;
-        previousCheckpoint = rollupStore.checkpoint();
+        previousCheckpoint = rollupStore.readCheckpoint();
         previousCheckpoint.open().forEach(openWindow -> unchangedWindows.put(openWindow.span(), openWindow));
         inputEpoch = previousCheckpoint.epoch();
         inputOffset = previousCheckpoint.offset();
@@ -132,15 +132,15 @@ final class RollupTransaction {
         // Close windows up to the watermark or the oldest unread batch, whichever is earlier, minus the grace period.
         // The result never decreases. It is capped at the end of the last open window, to limit the effect of a
         // temporary clock jump.
-        long closedMillis = Math.max(
+        long closedUntilMillis = Math.max(
                 previousCheckpoint.closedMs(),
                 Math.min(
                         RollupResolution.MINUTE.floor(
                                 Math.min(backlogStartMillis.orElse(watermarkMillis), watermarkMillis) - graceMillis),
                         windowEnds.getMax()));
-        boolean closesWindow = windowEnds.getMin() <= closedMillis;
+        boolean closesWindow = windowEnds.getMin() <= closedUntilMillis;
         if (closesWindow || sealedWindows > 0 || inputOffset != previousCheckpoint.offset()) {
-            commit(closedMillis);
+            commit(closedUntilMillis);
         }
         long due = windowEnds.getCount() == 0 ? Long.MAX_VALUE : windowEnds.getMin() + graceMillis;
         return new Outcome(
@@ -163,7 +163,8 @@ final class RollupTransaction {
     private RollupWindow windowForUpdate(RollupInterval interval) {
         RollupCheckpoint.Open stored = unchangedWindows.remove(interval);
         return changedWindows.computeIfAbsent(
-                interval, _ -> stored == null ? new RollupWindow(project, interval) : rollupStore.read(stored));
+                interval,
+                _ -> stored == null ? new RollupWindow(project, interval) : rollupStore.readOpenWindow(stored));
     }
 
     private void applyLimits(RollupWindow window) {
@@ -184,7 +185,7 @@ final class RollupTransaction {
         for (RollupInterval interval : due) {
             RollupWindow window = windowForUpdate(interval);
             changedWindows.remove(interval);
-            rollupStore.seal(window, settings);
+            rollupStore.storeSealedWindow(window, settings);
             sealedWindows++;
             if (resolution != RollupResolution.DAY) {
                 RollupWindow next = windowForUpdate(interval.enclosing(resolution.coarser()));
@@ -209,21 +210,21 @@ final class RollupTransaction {
         for (int batches = 0; inputOffset < input.nextOffset(); ) {
             List<RoomEvent<byte[]>> page = recordStore.read(From.offset(inputOffset));
             if (page.isEmpty()) {
-                skipTo(input.nextOffset());
+                skipLostBatches(input.nextOffset());
             }
             for (RoomEvent<byte[]> event : page) {
                 // Stream ids can be in the future after the clock was set back.
-                long received = Math.min(LogProjectRooms.receivedMillis(event), store.nowMillis());
-                firstMillis = Math.min(firstMillis, received);
+                long receivedMillis = Math.min(LogProjectRooms.receivedMillis(event), store.nowMillis());
+                firstMillis = Math.min(firstMillis, receivedMillis);
                 // Reading at most one minute of input bounds the number of open windows.
-                if (received - firstMillis > RollupResolution.MINUTE.millis
+                if (receivedMillis - firstMillis > RollupResolution.MINUTE.millis
                         || ++batches > BATCHES_MAX
                         || bytes > INPUT_BYTES_MAX
                         || heapBytes > HEAP_BYTES_MAX) {
-                    return OptionalLong.of(received);
+                    return OptionalLong.of(receivedMillis);
                 }
-                skipTo(event.offset());
-                aggregateBatch(event, received);
+                skipLostBatches(event.offset());
+                aggregateBatch(event, receivedMillis);
                 bytes += event.data().map(data -> data.length).orElse(0);
                 inputOffset++;
             }
@@ -231,7 +232,7 @@ final class RollupTransaction {
         return OptionalLong.empty();
     }
 
-    private void skipTo(long next) {
+    private void skipLostBatches(long next) {
         // After a crash, a room's offsets jump by a multiple of 2^32. Only the low 32 bits of the gap are therefore
         // lost batches.
         lostBatches += Integer.toUnsignedLong((int) (next - inputOffset));
@@ -248,7 +249,7 @@ final class RollupTransaction {
                 } else if (record.timeMillis() > receivedMillis + CLOCK_SKEW_MILLIS_MAX) {
                     futureRecords++;
                 } else {
-                    add(record);
+                    aggregateRecord(record);
                 }
             });
         } catch (IllegalArgumentException e) {
@@ -257,7 +258,7 @@ final class RollupTransaction {
         }
     }
 
-    private void add(HttpRequestRecord record) {
+    private void aggregateRecord(HttpRequestRecord record) {
         Map<EndpointKey, RequestAggregate> series = aggregatesByMinute.computeIfAbsent(
                 RollupResolution.MINUTE.floor(record.timeMillis()), _ -> new LinkedHashMap<>());
         EndpointKey endpoint = new EndpointKey(project, record.service(), record.method(), record.endpoint());
@@ -270,7 +271,7 @@ final class RollupTransaction {
         aggregatedRecords++;
     }
 
-    private void commit(long closedMillis) {
+    private void commit(long closedUntilMillis) {
         List<RollupCheckpoint.Open> open = new ArrayList<>(unchangedWindows.values());
         // The changed windows are appended directly before the checkpoint, which refers to them by negative relative
         // offsets.
@@ -288,7 +289,7 @@ final class RollupTransaction {
                         commitNumber(),
                         inputEpoch,
                         inputOffset,
-                        closedMillis,
+                        closedUntilMillis,
                         previousCheckpoint.closedMs(),
                         open,
                         counts));

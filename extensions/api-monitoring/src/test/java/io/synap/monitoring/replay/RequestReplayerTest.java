@@ -42,7 +42,7 @@ class RequestReplayerTest {
         public void require(Permission permission, String project) {}
 
         @Override
-        public void completed(String type, boolean succeeded, Map<String, Object> data) {}
+        public void publishCompletion(String type, boolean succeeded, Map<String, Object> data) {}
     };
 
     private final List<String> sent = new ArrayList<>();

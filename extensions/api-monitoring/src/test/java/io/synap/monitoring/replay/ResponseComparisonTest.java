@@ -19,7 +19,7 @@ class ResponseComparisonTest {
 
     private static JsonNode compare(
             RedactedHttpMessage before, int status, RedactedHttpMessage after, String... ignored) {
-        return ResponseComparison.of(
+        return ResponseComparison.compare(
                 200, before, status, after, List.of(ignored), HttpRedactor.placeholderPattern(List.of()));
     }
 
@@ -40,7 +40,8 @@ class ResponseComparisonTest {
         {'meta':{'a':1},'l':[{'at':1}]} | {'l':[{'at':'x'}],'z':{'id':1}} | added /z
         {'z':{'id':1,'n':1}}       | {'z':{'id':2,'n':2}}        | changed /z/n
         """)
-    void eachDifferingJsonFieldIsListedOnceAsAddedRemovedRetypedOrChanged(String before, String after, String expected) {
+    void eachDifferingJsonFieldIsListedOnceAsAddedRemovedRetypedOrChanged(
+            String before, String after, String expected) {
         JsonNode result = compare(message(before), 200, message(after), "/meta", "/l/*/at", "/**/id");
 
         assertThat(Stream.of("added", "removed", "type_changed", "changed")

@@ -71,7 +71,8 @@ class RequestRecordEncoderTest {
                         .toList());
         assertThatIllegalArgumentException().isThrownBy(() -> read(Arrays.copyOf(bytes, bytes.length - 1), true));
 
-        byte[] columns = RequestRecordEncoder.toColumnar(batch.toEvent()).data();
+        byte[] columns =
+                RequestRecordEncoder.toColumnarIfSmaller(batch.toEvent()).data();
         assertThat(columns.length).isLessThan(bytes.length / 2);
         assertThat(read(columns, true)).as("seed %d", seed).isEqualTo(records);
         assertThat(read(columns, false)).isEqualTo(read(bytes, false));
@@ -83,7 +84,7 @@ class RequestRecordEncoderTest {
         RequestRecordEncoder batch = new RequestRecordEncoder();
         batch.add(HttpRequestRecord.of(1, "GET", "/a", 200, 5));
 
-        assertThat(RequestRecordEncoder.toColumnar(batch.toEvent()).data())
+        assertThat(RequestRecordEncoder.toColumnarIfSmaller(batch.toEvent()).data())
                 .isEqualTo(batch.toEvent().data());
     }
 

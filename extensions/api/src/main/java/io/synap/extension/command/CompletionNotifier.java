@@ -17,7 +17,7 @@ public interface CompletionNotifier {
     }
 
     /**
-     * Like {@link ExtensionRequest.Caller#completed}, for a stored recipient.
+     * Like {@link ExtensionRequest.Caller#publishCompletion}, for a stored recipient.
      *
      * @param subject the project id, or the job id if the type is {@code job}
      */

@@ -25,9 +25,9 @@ public final class ExtensionCommandFields {
     public static final Field CURSOR = string("cursor", "The cursor of the previous page.");
     public static final Field FROM = string(
                     "from", "Only entries from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.")
-            .canonically("from_ms", Format.MILLIS_OR_TEXT, "Only entries from this time on.");
+            .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "Only entries from this time on.");
     public static final Field TO =
-            string("to", "Only entries before this time.").canonically("to_ms", Format.MILLIS_OR_TEXT);
+            string("to", "Only entries before this time.").withCanonicalName("to_ms", Format.MILLIS_OR_TEXT);
 
     private ExtensionCommandFields() {}
 }

@@ -36,7 +36,7 @@ public final class ExtensionDescriptorFactory {
 
     /** Returns a view of the group whose commands require a {@code project} argument. */
     public static CommandGroup onProject(CommandGroup group) {
-        return group.of(ResourceKind.PROJECT, ExtensionCommandFields.PROJECT)
+        return group.onResource(ResourceKind.PROJECT, ExtensionCommandFields.PROJECT)
                 .withDefaults(command -> command.takes(ExtensionCommandFields.PROJECT));
     }
 
@@ -58,22 +58,22 @@ public final class ExtensionDescriptorFactory {
 
     /** Adds a route and its alias paths, each at the top level and under {@link #PROJECT_PATH}. */
     public static CommandSpec inBothScopes(CommandSpec command, CommandRoute route, String... aliasPaths) {
-        CommandSpec routed = command.at(route).at(route.at(PROJECT_PATH + route.template()));
+        CommandSpec routed = command.route(route).route(route.withPath(PROJECT_PATH + route.template()));
         for (String path : aliasPaths) {
-            routed = inBothScopes(routed, route.at(path));
+            routed = inBothScopes(routed, route.withPath(path));
         }
         return routed;
     }
 
     /** Declares an optional, untyped filter parameter for each field. */
     public static FieldSchema filters(FieldSchemaPart... fields) {
-        return FieldSchema.optional(fields).map(field -> field.as(JsonType.ANY));
+        return FieldSchema.optional(fields).map(field -> field.withType(JsonType.ANY));
     }
 
     /** Creates a POST route that accepts a log shipper's native protocol. */
     public static CommandRoute shipperRoute(String path) {
         return CommandRoute.post(path)
-                .body(CommandRoute.Body.BYTES)
+                .withBody(CommandRoute.Body.BYTES)
                 .produces("application/json", "application/x-protobuf", "text/plain")
                 .superseded();
     }

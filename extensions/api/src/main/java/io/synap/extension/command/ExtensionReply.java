@@ -31,7 +31,7 @@ public sealed interface ExtensionReply {
     record Bytes(int status, Map<String, String> headers, ByteBuffer body) implements ExtensionReply {}
 
     /**
-     * A streamed reply. Requires {@link CommandTrait#STREAMS} and {@link ExtensionRequest#isRouted}. The writer runs on
+     * A streamed reply. Requires {@link CommandTrait#STREAMS} and {@link ExtensionRequest#isFromHttpRoute}. The writer runs on
      * the handler's thread and is skipped for HEAD, so it must open its own resources.
      *
      * @param headers must include Content-Type

@@ -39,7 +39,7 @@ public record ExtensionRequest(
         }
 
         /** @throws SynapException NO_PERMISSION unless the caller may read this room */
-        default void requireRoom(String room) {
+        default void requireRoomRead(String room) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
@@ -90,7 +90,7 @@ public record ExtensionRequest(
 
         /**
          * Whether the client has disconnected. Tracked only for public commands and for blocking commands
-         * ({@link CommandSpec#waits}).
+         * ({@link CommandSpec#mayBlock}).
          */
         default boolean isDisconnected() {
             return false;
@@ -114,7 +114,7 @@ public record ExtensionRequest(
          *
          * @param type such as {@code upload}
          */
-        void completed(String type, boolean succeeded, Map<String, Object> data);
+        void publishCompletion(String type, boolean succeeded, Map<String, Object> data);
     }
 
     /** The heap budget shared by all requests to the server. Thread-safe. */
@@ -145,7 +145,7 @@ public record ExtensionRequest(
     }
 
     /** Returns the {@code project} argument, else Loki's {@code X-Scope-OrgID} header, else an empty string. */
-    public String namedProject() {
+    public String projectOrTenantHeader() {
         return text(PROJECT, header("x-scope-orgid"));
     }
 
@@ -160,7 +160,7 @@ public record ExtensionRequest(
     }
 
     /** Whether the request arrived through an HTTP route, which allows non-JSON replies. */
-    public boolean isRouted() {
+    public boolean isFromHttpRoute() {
         return !method().isEmpty();
     }
 
@@ -168,7 +168,7 @@ public record ExtensionRequest(
      * Returns the public URL of a path on this server, or just the path if neither the settings nor the request provide
      * an origin.
      */
-    public String link(PublicLinkSettings settings, String path) {
+    public String publicUrl(PublicLinkSettings settings, String path) {
         return (settings.publicUrl().isEmpty() ? header(ORIGIN) : settings.publicUrl()) + path;
     }
 
@@ -205,7 +205,7 @@ public record ExtensionRequest(
     }
 
     /** Reads a display name and strips surrounding whitespace. Returns an empty string if it is absent. */
-    public String name(Field field, int charsMax) {
+    public String displayName(Field field, int charsMax) {
         String name = text(field, "").strip();
         if (name.length() > charsMax || name.chars().anyMatch(Character::isISOControl)) {
             throw invalid(field + " has at most " + charsMax + " characters, and no control characters");
@@ -244,7 +244,7 @@ public record ExtensionRequest(
     }
 
     /** @throws SynapException INVALID_ARGUMENT, unless {@code from} is before {@code to} */
-    public void checkRange() {
+    public void checkTimeRange() {
         if (time(FROM, Long.MIN_VALUE) >= time(TO, Long.MAX_VALUE)) {
             throw invalid("from must be before to");
         }
@@ -265,7 +265,7 @@ public record ExtensionRequest(
     }
 
     /** Reads a short, single-line string. */
-    public String line(Field field, String defaultValue) {
+    public String singleLineText(Field field, String defaultValue) {
         return checkLine(field.name(), text(field, defaultValue));
     }
 
@@ -286,7 +286,7 @@ public record ExtensionRequest(
     }
 
     /** Reads an array of short, single-line strings and removes duplicates. */
-    public List<String> texts(Field field, List<String> defaultValue, int max) {
+    public List<String> distinctTexts(Field field, List<String> defaultValue, int max) {
         if (!has(field)) {
             return defaultValue;
         }
@@ -301,7 +301,7 @@ public record ExtensionRequest(
     }
 
     /** Reads a string array or a comma-separated string. Returns an empty list if it is absent. */
-    public List<String> list(Field field, int max) {
+    public List<String> arrayOrCommaList(Field field, int max) {
         JsonNode value = json(field);
         List<String> items = !has(field)
                 ? List.of()

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ListQuerySchema<T> {
     /** The name prefix of attribute filters. */
-    public static final String ATTRIBUTES = "attributes.";
+    public static final String ATTRIBUTE_PREFIX = "attributes.";
 
     private static final int LIMIT_DEFAULT = 100;
 
@@ -97,7 +97,7 @@ public final class ListQuerySchema<T> {
     }
 
     /** Adds an enum-like field that sorts in the order of the lower-case {@code values}. */
-    public ListQuerySchema<T> ranked(String name, List<String> values, Function<T, String> reader) {
+    public ListQuerySchema<T> orderedEnum(String name, List<String> values, Function<T, String> reader) {
         return withField(new FilterableField<>(name, FilterableField.Type.RANKED, values, reader));
     }
 
@@ -112,7 +112,7 @@ public final class ListQuerySchema<T> {
     }
 
     /** Adds a ratio field from 0 to 1 with up to three decimals. */
-    public ListQuerySchema<T> share(String name, Function<T, Double> reader) {
+    public ListQuerySchema<T> ratio(String name, Function<T, Double> reader) {
         return withField(new FilterableField<>(
                 name, FilterableField.Type.ATTRIBUTE, List.of(), reader.andThen(String::valueOf)));
     }
@@ -170,7 +170,7 @@ public final class ListQuerySchema<T> {
             }
             if (split >= 0) {
                 predicates.add(field(name.substring(0, split)).filter(name.substring(split + 2), argument.getValue()));
-            } else if (fields.containsKey(name) || name.startsWith(ATTRIBUTES)) {
+            } else if (fields.containsKey(name) || name.startsWith(ATTRIBUTE_PREFIX)) {
                 predicates.add(field(name).filter("eq", argument.getValue()));
             }
         }
@@ -178,12 +178,12 @@ public final class ListQuerySchema<T> {
             throw ExtensionRequest.invalid("a request has at most " + FILTERS_MAX + " filters");
         }
         if (arguments.hasNonNull(ExtensionCommandFields.SEARCH.name())) {
-            predicates.add(search(arguments.get(ExtensionCommandFields.SEARCH.name())));
+            predicates.add(searchPredicate(arguments.get(ExtensionCommandFields.SEARCH.name())));
         }
         return predicates.stream().reduce(row -> true, Predicate::and);
     }
 
-    private Predicate<T> search(JsonNode argument) {
+    private Predicate<T> searchPredicate(JsonNode argument) {
         if (!argument.isValueNode() || argument.asText().length() > ExtensionCommandFields.SEARCH.max()) {
             throw ExtensionRequest.invalid(
                     "search must be a text of at most " + ExtensionCommandFields.SEARCH.max() + " characters");
@@ -201,7 +201,7 @@ public final class ListQuerySchema<T> {
 
     /** Whether a filter can name this field. */
     public boolean has(String name) {
-        return fields.containsKey(name) || (attributes != null && name.startsWith(ATTRIBUTES));
+        return fields.containsKey(name) || (attributes != null && name.startsWith(ATTRIBUTE_PREFIX));
     }
 
     /** The value of a field; empty if the row has none. */
@@ -222,15 +222,15 @@ public final class ListQuerySchema<T> {
 
     private FilterableField<T> field(String name) {
         BiFunction<T, String, String> reader = attributes;
-        if (reader != null && name.startsWith(ATTRIBUTES)) {
-            String attribute = name.substring(ATTRIBUTES.length());
+        if (reader != null && name.startsWith(ATTRIBUTE_PREFIX)) {
+            String attribute = name.substring(ATTRIBUTE_PREFIX.length());
             return new FilterableField<T>(
                     name, FilterableField.Type.ATTRIBUTE, List.of(), row -> reader.apply(row, attribute));
         }
         FilterableField<T> field = fields.get(name);
         if (field == null) {
             throw ExtensionRequest.invalid("'" + name + "' is not a field of this list; it has "
-                    + String.join(", ", fields.keySet()) + (reader == null ? "" : " and " + ATTRIBUTES + "NAME"));
+                    + String.join(", ", fields.keySet()) + (reader == null ? "" : " and " + ATTRIBUTE_PREFIX + "NAME"));
         }
         return field;
     }
@@ -278,7 +278,7 @@ public final class ListQuerySchema<T> {
             }
         });
         List<Row<T>> page = topRows.stream().skip(offset).limit(limit).toList();
-        ExtensionReply.Value reply = page(
+        ExtensionReply.Value reply = pageReply(
                 request,
                 page.stream().map(row -> view.apply(row.value())).toList(),
                 (long) matchingIds.size(),
@@ -298,7 +298,7 @@ public final class ListQuerySchema<T> {
      * @param total null if unknown
      * @param cursor null on the last page
      */
-    public static ExtensionReply.Value page(
+    public static ExtensionReply.Value pageReply(
             ExtensionRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
         ObjectNode json = SnakeCaseJson.object();
         ArrayNode array = json.putArray("data");

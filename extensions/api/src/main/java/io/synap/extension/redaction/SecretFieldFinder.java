@@ -37,7 +37,7 @@ public final class SecretFieldFinder {
     private static final Pattern WHOLE_LINE_HEADER = Pattern.compile("(?i)(?:authorization|cookie)$");
 
     /** Command-line options and Redis directives, whose value follows after only a space. */
-    private static final Pattern WITHOUT_SEPARATOR = Pattern.compile("^-|(?i)^(?:requirepass|masterauth)$");
+    private static final Pattern OPTION_OR_DIRECTIVE = Pattern.compile("^-|(?i)^(?:requirepass|masterauth)$");
 
     /**
      * Matches empty values, template variables, placeholders, and words such as "expired" that start a message about
@@ -71,7 +71,7 @@ public final class SecretFieldFinder {
     }
 
     /** Adds the position of each secret value in the text to {@code spans}. */
-    static void find(String text, List<RedactionSpan> spans) {
+    static void collectSecretSpans(String text, List<RedactionSpan> spans) {
         Matcher field = FIELD.matcher(text).useTransparentBounds(true);
         int position = 0;
         while (position < text.length()) {
@@ -112,7 +112,8 @@ public final class SecretFieldFinder {
         if (separator.isBlank()) {
             return (first == '\''
                             || first == '"'
-                            || (first != '-' && WITHOUT_SEPARATOR.matcher(name).find()))
+                            || (first != '-'
+                                    && OPTION_OR_DIRECTIVE.matcher(name).find()))
                     && isSecret(name);
         }
         // The name must be an opening XML tag.
@@ -144,16 +145,16 @@ public final class SecretFieldFinder {
         }
         int end;
         if (field.group(2).equals(">")) {
-            end = indexOfAny(text, start, "<");
+            end = indexOfAnyOrEnd(text, start, "<");
         } else if (first == '{' || first == '[') {
-            end = wordEnd(text, bracketEnd(text, start));
+            end = unquotedValueEnd(text, bracketEnd(text, start));
         } else if (WHOLE_LINE_HEADER.matcher(field.group(1)).find()
                 && field.group(2).contains(":")) {
             boolean isQuoted = field.start() > 0 && "\"'".indexOf(text.charAt(field.start() - 1)) >= 0;
-            end = indexOfAny(text, start, isQuoted ? "\n" + text.charAt(field.start() - 1) : "\n");
+            end = indexOfAnyOrEnd(text, start, isQuoted ? "\n" + text.charAt(field.start() - 1) : "\n");
         } else {
             Matcher scheme = SCHEME.matcher(text).region(start, text.length());
-            end = wordEnd(text, scheme.lookingAt() ? scheme.end() : start);
+            end = unquotedValueEnd(text, scheme.lookingAt() ? scheme.end() : start);
         }
         return new RedactionSpan(start, end, RedactionSpan.SECRET);
     }
@@ -189,7 +190,7 @@ public final class SecretFieldFinder {
         return Math.min(position, text.length());
     }
 
-    private static int indexOfAny(String text, int from, String stops) {
+    private static int indexOfAnyOrEnd(String text, int from, String stops) {
         int position = from;
         while (position < text.length() && stops.indexOf(text.charAt(position)) < 0) {
             position++;
@@ -201,7 +202,7 @@ public final class SecretFieldFinder {
      * Finds the end of an unquoted value. Passwords can contain any symbol, so only whitespace or the next field ends
      * it. Trailing punctuation is excluded.
      */
-    private static int wordEnd(String text, int from) {
+    private static int unquotedValueEnd(String text, int from) {
         Matcher pair = NEXT_PAIR.matcher(text);
         int end = from;
         while (end < text.length()

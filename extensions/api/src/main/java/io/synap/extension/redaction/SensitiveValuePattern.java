@@ -49,13 +49,13 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
                     RedactionSpan.SECRET,
                     "mii|LONG",
                     "(?m)(?<!\\S)(?:MII" + BASE64 + "{40,}+=*+|" + BASE64 + "{64}(?:" + BASE64 + "{6})?$)",
-                    SensitiveValuePattern::looksRandom),
+                    SensitiveValuePattern::hasMixedCaseAndDigit),
             // The shorter last line of a PEM key.
             of(
                     RedactionSpan.SECRET,
                     "=\n",
                     "(?m)^" + BASE64 + "{6,63}+==?$",
-                    value -> value.length() % 4 == 0 && looksRandom(value)),
+                    value -> value.length() % 4 == 0 && hasMixedCaseAndDigit(value)),
             secret("eyj", WORD_START + "eyJ[\\w-]{8,}+(?:\\.[\\w-]*+){0,4}=*+"),
             prefixedKey("AKIA|ASIA", "[A-Z0-9]{12,}+"),
             prefixedKey(
@@ -65,7 +65,11 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
             prefixedKey("sk-|npm_|hf_|gsk_|xai-", "[A-Za-z0-9]{20,}+[\\w-]*+"),
             prefixedKey("SG.", "[\\w-]{16,64}\\.[\\w-]++"),
             secret(":aa", "\\d{8,10}:AA[\\w-]{30,}+"),
-            of(RedactionSpan.SECRET, "synap_", WORD_START + "synap_[\\w-]{30,}+", SensitiveValuePattern::looksRandom),
+            of(
+                    RedactionSpan.SECRET,
+                    "synap_",
+                    WORD_START + "synap_[\\w-]{30,}+",
+                    SensitiveValuePattern::hasMixedCaseAndDigit),
             secret("$", "\\$(?:2[aby]|argon2(?:id|i|d)|[156y])\\$[\\w./$=,+]{20,}+"),
             secret("hooks", "(?:hooks\\.slack\\.com/services|discord(?:app)?\\.com/api/webhooks)/([\\w/-]++)"),
             of(
@@ -106,18 +110,18 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
                     "(?=\\d{1,3}+\\.)" + WORD_START + "(?<!\\d\\.|(?i:version)[ =:]|(?i:version): )"
                             + "(?!(?<=[A-Z][a-z]{1,12}/)[\\d.]{7,15}+(?!:))(?:\\d{1,3}\\.){3}\\d{1,3}"
                             + "(?!\\w|\\.\\d{1,3}\\.\\d|-(?i:generic|snapshot|release|rc|beta|alpha))",
-                    SensitiveValuePattern::isIpv4),
+                    SensitiveValuePattern::isIdentifyingIpv4),
             of(
                     "ip",
                     "::|COLONS",
                     "(?<![\\w.])(?:\\p{XDigit}{0,4}+:){2,7}\\p{XDigit}{0,4}+(?!\\w|\\.\\d)",
-                    SensitiveValuePattern::isIpv6),
+                    SensitiveValuePattern::isIdentifyingIpv6),
             of(
                     "card",
                     "DDDDDDDD|DDDD DDDD|DDDD-DDDD",
                     "(?=\\d{4})" + STANDALONE_START + "(?:(?:4\\d|5[1-5]|2[2-7]|6[025]|35)\\d\\d(?:[ -]?\\d{4}){3}"
                             + "|3[04678]\\d\\d[ -]?\\d{6}[ -]?\\d{4,5})(?!\\w|[.-]\\d)",
-                    SensitiveValuePattern::isCard),
+                    SensitiveValuePattern::hasValidLuhnChecksum),
             of(
                     "iban",
                     "UUDD",
@@ -181,16 +185,16 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
                 + (hasColons ? "COLONS" : "");
     }
 
-    void find(String text, String prefilterText, List<RedactionSpan> spans) {
+    void collectSpans(String text, String prefilterText, List<RedactionSpan> spans) {
         for (String hint : hints) {
             if (prefilterText.contains(hint)) {
-                search(text, spans);
+                collectRegexMatches(text, spans);
                 return;
             }
         }
     }
 
-    private void search(String text, List<RedactionSpan> spans) {
+    private void collectRegexMatches(String text, List<RedactionSpan> spans) {
         Matcher match = pattern.matcher(text);
         int group = match.groupCount();
         while (match.find()) {
@@ -200,19 +204,19 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
         }
     }
 
-    private static boolean looksRandom(String value) {
+    private static boolean hasMixedCaseAndDigit(String value) {
         return value.chars().anyMatch(Character::isUpperCase)
                 && value.chars().anyMatch(Character::isLowerCase)
                 && value.chars().anyMatch(Character::isDigit);
     }
 
     /** Excludes loopback, unspecified and netmask addresses, which identify nobody and help with debugging. */
-    private static boolean isIpv4(String value) {
+    private static boolean isIdentifyingIpv4(String value) {
         return Stream.of("0.", "127.", "255.").noneMatch(value::startsWith)
                 && Stream.of(value.split("\\.")).allMatch(part -> Integer.parseInt(part) <= 255);
     }
 
-    private static boolean isIpv6(String value) {
+    private static boolean isIdentifyingIpv6(String value) {
         // Exclude timestamps, MAC addresses and C++ names, which use the same characters.
         if (!IPV6.matcher(value).matches()) {
             return false;
@@ -225,7 +229,7 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
     }
 
     /** Validates the Luhn checksum. */
-    private static boolean isCard(String value) {
+    private static boolean hasValidLuhnChecksum(String value) {
         String digits = value.replaceAll("\\D", "");
         int sum = 0;
         for (int i = 0; i < digits.length(); i++) {

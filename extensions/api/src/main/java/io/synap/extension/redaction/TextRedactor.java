@@ -63,7 +63,8 @@ public final class TextRedactor {
         String prefilterText = SensitiveValuePattern.prefilterText(text);
         List<RedactionSpan> spans = findSecrets(text, prefilterText);
         if (settings.personal()) {
-            SensitiveValuePattern.PERSONAL.forEach(valuePattern -> valuePattern.find(text, prefilterText, spans));
+            SensitiveValuePattern.PERSONAL.forEach(
+                    valuePattern -> valuePattern.collectSpans(text, prefilterText, spans));
         }
         settings.patterns().forEach((kind, pattern) -> findCustomPattern(kind, pattern, text, spans));
         return spans.isEmpty() ? text : replace(text, spans);
@@ -91,8 +92,8 @@ public final class TextRedactor {
 
     private List<RedactionSpan> findSecrets(String text, String prefilterText) {
         List<RedactionSpan> spans = new ArrayList<>();
-        SecretFieldFinder.find(text, spans);
-        SensitiveValuePattern.SECRETS.forEach(valuePattern -> valuePattern.find(text, prefilterText, spans));
+        SecretFieldFinder.collectSecretSpans(text, spans);
+        SensitiveValuePattern.SECRETS.forEach(valuePattern -> valuePattern.collectSpans(text, prefilterText, spans));
         findKnownSecrets(text, spans);
         return spans;
     }

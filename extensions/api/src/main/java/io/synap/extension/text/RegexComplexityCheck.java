@@ -55,7 +55,7 @@ final class RegexComplexityCheck {
         int index = 0;
         while (escape.find()) {
             String digits = escape.group(1);
-            text.append(item, index, escape.start())
+            text.append(item, /* start= */ index, /* end= */ escape.start())
                     .appendCodePoint(
                             digits == null
                                     ? escape.group(2).codePointAt(0)

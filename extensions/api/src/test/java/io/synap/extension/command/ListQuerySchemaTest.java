@@ -25,7 +25,7 @@ class ListQuerySchemaTest {
             .text("name", Row::name)
             .integer("size", Row::size)
             .time("time_ms", Row::millis)
-            .ranked("level", List.of("info", "warn", "error"), Row::level)
+            .orderedEnum("level", List.of("info", "warn", "error"), Row::level)
             .flag("large", row -> row.size() > 9)
             .attributes((row, name) -> name.equals("status") ? row.status() : "")
             .searching("id", "name");
@@ -48,7 +48,7 @@ class ListQuerySchemaTest {
         }
 
         @Override
-        public void completed(String type, boolean succeeded, Map<String, Object> data) {
+        public void publishCompletion(String type, boolean succeeded, Map<String, Object> data) {
             throw new AssertionError();
         }
     };

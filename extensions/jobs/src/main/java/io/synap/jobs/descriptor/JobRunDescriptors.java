@@ -54,29 +54,29 @@ public final class JobRunDescriptors {
             PROGRESS,
             optional(NOTE, CORRELATION_ID, CAUSATION_ID));
     private static final FieldSchema JOB_RUN_TYPE =
-            type("JobRun", RUN_STATE.requiring(ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.QUEUE));
+            type("JobRun", RUN_STATE.requiringOnly(ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.QUEUE));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
     public static final CommandSpec RUN = ALL.write("jobs.run", "Publishes a job.")
             .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID))
             .returns(JOB_RUN_TYPE)
-            .at(CommandRoute.post("/api/v1/jobs/{type}/run").status(202));
+            .route(CommandRoute.post("/api/v1/jobs/{type}/run").withStatus(202));
     public static final CommandSpec REPORT = ALL.write(
                     "jobs.report", "Stores the progress or the result of a job, and renews its lease.")
             .needs(READ)
             .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT))
             .returns(RUN_STATE)
-            .at(CommandRoute.post("/api/v1/jobs/{type}/progress"));
+            .route(CommandRoute.post("/api/v1/jobs/{type}/progress"));
     public static final CommandSpec LIST_RUNS = ALL.read(
                     "jobs.list_runs", "Lists the history of jobs, the newest first.")
             .takes(filters(RUN_STATE.except(JobTypeDescriptors.QUEUE, MESSAGE_ID, PROGRESS, NOTE)), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(JOB_RUN_TYPE, "The runs."))
-            .at(CommandRoute.get("/api/v1/jobs/runs"));
+            .route(CommandRoute.get("/api/v1/jobs/runs"));
     public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result.")
             .takes(ID)
             .returns(RUN_STATE, optional(RESULT))
-            .at(CommandRoute.get("/api/v1/jobs/runs/{id}"));
+            .route(CommandRoute.get("/api/v1/jobs/runs/{id}"));
 
     private JobRunDescriptors() {}
 }

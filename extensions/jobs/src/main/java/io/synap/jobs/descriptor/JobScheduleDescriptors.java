@@ -44,7 +44,7 @@ public final class JobScheduleDescriptors {
                     "from",
                     anyOf(INTEGER, STRING),
                     "Lists the firing times after this time; by default the upcoming ones.")
-            .canonically("from_ms", Format.MILLIS_OR_TEXT);
+            .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT);
     public static final Field COUNT = integer("count", "The number of firing times to return; 5 by default.")
             .range(1, 100);
 
@@ -70,7 +70,7 @@ public final class JobScheduleDescriptors {
     private static final FieldSchema SCHEDULE_SETTINGS =
             optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX);
     private static final FieldSchema CHANGED_SCHEDULE =
-            JOB_SCHEDULE_TYPE.requiring(JobRunDescriptors.ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.PAUSED);
+            JOB_SCHEDULE_TYPE.requiringOnly(JobRunDescriptors.ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.PAUSED);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
@@ -83,7 +83,7 @@ public final class JobScheduleDescriptors {
                     SCHEDULE_SETTINGS,
                     optional(JobTypeDescriptors.PAUSED))
             .returns(JOB_SCHEDULE_TYPE)
-            .at(CommandRoute.post("/api/v1/jobs/schedules").status(201));
+            .route(CommandRoute.post("/api/v1/jobs/schedules").withStatus(201));
     public static final CommandSpec LIST_SCHEDULES = ALL.read("jobs.list_schedules", "Lists the schedules of jobs.")
             .takes(
                     filters(
@@ -95,40 +95,40 @@ public final class JobScheduleDescriptors {
                             JobTypeDescriptors.CREATED_MS),
                     LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
-            .at(CommandRoute.get("/api/v1/jobs/schedules"));
+            .route(CommandRoute.get("/api/v1/jobs/schedules"));
     public static final CommandSpec GET_SCHEDULE = ALL.read("jobs.get_schedule", "Shows a schedule.")
             .takes(JobRunDescriptors.ID)
             .returns(JOB_SCHEDULE_TYPE)
-            .at(CommandRoute.get("/api/v1/jobs/schedules/{id}"));
+            .route(CommandRoute.get("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec UPDATE_SCHEDULE = ALL.configure(
                     "jobs.update_schedule", "Updates the given settings of a schedule.")
             .takes(JobRunDescriptors.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
             .returns(CHANGED_SCHEDULE)
-            .at(CommandRoute.put("/api/v1/jobs/schedules/{id}"));
+            .route(CommandRoute.put("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec DELETE_SCHEDULE = ALL.configure(
                     "jobs.delete_schedule", "Deletes a schedule. Its published jobs stay.")
             .takes(JobRunDescriptors.ID)
             .returns(JobRunDescriptors.ID, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete("/api/v1/jobs/schedules/{id}"));
+            .route(CommandRoute.delete("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec PAUSE_SCHEDULE = ALL.configure("jobs.pause_schedule", "Pauses a schedule.")
             .takes(JobRunDescriptors.ID)
             .returns(CHANGED_SCHEDULE)
-            .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"));
+            .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"));
     public static final CommandSpec RESUME_SCHEDULE = ALL.configure(
                     "jobs.resume_schedule", "Resumes a schedule with its next tick.")
             .takes(JobRunDescriptors.ID)
             .returns(CHANGED_SCHEDULE)
-            .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"));
+            .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"));
     public static final CommandSpec RUN_SCHEDULE = ALL.write(
                     "jobs.run_schedule", "Publishes the job of a schedule now, in addition to its ticks.")
             .takes(JobRunDescriptors.ID, optional(JobRunDescriptors.CORRELATION_ID, JobRunDescriptors.CAUSATION_ID))
             .returns(JobRunDescriptors.RUN_STATE)
-            .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/run").status(202));
+            .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/run").withStatus(202));
     public static final CommandSpec GET_TIMES = ALL.read(
                     "jobs.get_times", "Calculates the next ticks of a cron expression or a schedule.")
             .takes(optional(JobRunDescriptors.SCHEDULE, CRON, TIME_ZONE), filters(FROM), optional(COUNT))
             .returns(array("times", JOB_TICK_TYPE, "The ticks."))
-            .at(CommandRoute.get("/api/v1/jobs/times"));
+            .route(CommandRoute.get("/api/v1/jobs/times"));
 
     private JobScheduleDescriptors() {}
 }

@@ -64,26 +64,26 @@ public final class JobTypeDescriptors {
                     "jobs.create_type", "Creates a type of job with its queue.")
             .takes(TYPE, HANDLER, JOB_SETTINGS)
             .returns(JOB_TYPE_TYPE, optional(SECRET))
-            .at(CommandRoute.post("/api/v1/jobs").status(201));
+            .route(CommandRoute.post("/api/v1/jobs").withStatus(201));
     public static final CommandSpec LIST = ALL.read(
                     "jobs.list", "Lists the types of jobs with the statistics of their queues.")
             .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(JOB_TYPE_TYPE, "The types."))
-            .at(CommandRoute.get("/api/v1/jobs"));
+            .route(CommandRoute.get("/api/v1/jobs"));
     public static final CommandSpec GET_TYPE = ALL.read("jobs.get_type", "Shows a type of job.")
             .takes(TYPE)
             .returns(JOB_TYPE_TYPE)
-            .at(CommandRoute.get("/api/v1/jobs/{type}"));
+            .route(CommandRoute.get("/api/v1/jobs/{type}"));
     public static final CommandSpec UPDATE_TYPE = ALL.configure(
                     "jobs.update_type", "Updates the given settings of a job type.")
             .takes(TYPE, JOB_SETTINGS)
-            .returns(JOB_TYPE_TYPE.requiring(TYPE, QUEUE))
-            .at(CommandRoute.put("/api/v1/jobs/{type}"));
+            .returns(JOB_TYPE_TYPE.requiringOnly(TYPE, QUEUE))
+            .route(CommandRoute.put("/api/v1/jobs/{type}"));
     public static final CommandSpec DELETE_TYPE = ALL.configure(
                     "jobs.delete_type", "Deletes a type of job with its queue and its history.")
             .takes(TYPE)
             .returns(TYPE, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete("/api/v1/jobs/{type}"));
+            .route(CommandRoute.delete("/api/v1/jobs/{type}"));
 
     private JobTypeDescriptors() {}
 }

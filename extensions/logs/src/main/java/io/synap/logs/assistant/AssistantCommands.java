@@ -97,7 +97,7 @@ public final class AssistantCommands {
                     prepared.sources().deepCopy().<ObjectNode>set("prompt", SnakeCaseJson.tree(prepared.prompt())));
         }
         // Only requests that arrive through an HTTP route can be streamed.
-        if (!request.isRouted() || !request.flag(STREAM, streamsByDefault)) {
+        if (!request.isFromHttpRoute() || !request.flag(STREAM, streamsByDefault)) {
             return ExtensionReply.of(answer(parsedRequest, null));
         }
         return new ExtensionReply.Stream(
@@ -176,7 +176,8 @@ public final class AssistantCommands {
     private ObjectNode answerByRules(AssistantQuery query, String reason, @Nullable EventSink sink) throws IOException {
         // Validate the token budget, so that the same requests are rejected with and without a model.
         var _ = AssistantPrompt.evidenceTokens(query, store.newRedactor());
-        AssistantEvidence evidence = new AssistantEvidenceCollector(store, semanticSearch, knowledge, query).evidence();
+        AssistantEvidence evidence =
+                new AssistantEvidenceCollector(store, semanticSearch, knowledge, query).collectEvidence();
         String notice = "No model has answered: " + reason + ". This answer comes from rules and the knowledge base.";
         String text =
                 RuleBasedAnswer.of(query, evidence, store.newRedactor()) + (reason.isEmpty() ? "" : "\n\n" + notice);
@@ -191,8 +192,9 @@ public final class AssistantCommands {
     private Prepared prepare(ParsedRequest parsedRequest) {
         return promptCache().get(parsedRequest.query(), () -> {
             int evidenceTokens = AssistantPrompt.evidenceTokens(parsedRequest.query(), store.newRedactor());
-            AssistantEvidence evidence =
-                    new AssistantEvidenceCollector(store, semanticSearch, knowledge, parsedRequest.query()).evidence();
+            AssistantEvidence evidence = new AssistantEvidenceCollector(
+                            store, semanticSearch, knowledge, parsedRequest.query())
+                    .collectEvidence();
             return new Prepared(
                     AssistantPrompt.of(parsedRequest.query(), evidence, evidenceTokens, store.newRedactor()),
                     evidence.sources());

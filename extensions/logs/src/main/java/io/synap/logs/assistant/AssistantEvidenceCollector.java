@@ -67,20 +67,21 @@ final class AssistantEvidenceCollector {
     private static final double WORDS_SHARE_MIN = 0.5;
 
     private static final Pattern PATTERN_ID = Pattern.compile("\\bp[0-9a-f]{16}\\b");
-    private static final Pattern SLOW =
+    private static final Pattern LATENCY_KEYWORDS =
             Pattern.compile("(?i)\\b(?:slow|latenc|bottleneck|duration|performance|so long)\\w*");
-    private static final Pattern UNUSUAL =
+    private static final Pattern ANOMALY_KEYWORDS =
             Pattern.compile("(?i)\\b(?:unusual|anomal|spike|burst|strange|changed|sudden)\\w*");
-    private static final Pattern RELATED = Pattern.compile("(?i)\\b(?:correlat|related|together|root cause)\\w*");
+    private static final Pattern CORRELATION_KEYWORDS =
+            Pattern.compile("(?i)\\b(?:correlat|related|together|root cause)\\w*");
 
-    private static final Pattern CAUSE = Pattern.compile("(?i)\\b(?:root cause|changed)\\b");
-    private static final Pattern FREQUENT =
+    private static final Pattern ROOT_CAUSE_KEYWORDS = Pattern.compile("(?i)\\b(?:root cause|changed)\\b");
+    private static final Pattern FREQUENCY_KEYWORDS =
             Pattern.compile("(?i)\\b(?:most (?:frequent\\w*|common|often)|top|noisiest)\\b");
-    private static final Pattern BEGINNING = Pattern.compile(
+    private static final Pattern ONSET_KEYWORDS = Pattern.compile(
             "(?i)\\b(?:when\\b.{0,80}\\b(?:start|beg[aiu]n)\\w*|since when|earliest|(?:came|happened|failed) first)");
-    private static final Pattern HEALTH = Pattern.compile("(?i)\\b(?:healthy|ok|okay|fine|all right)\\b");
-    private static final Pattern SUCCESS = Pattern.compile("(?i)\\bsucce");
-    private static final Pattern WHY = Pattern.compile("(?i)\\b(?:why|fail|error|problem|wrong|cause)");
+    private static final Pattern HEALTH_KEYWORDS = Pattern.compile("(?i)\\b(?:healthy|ok|okay|fine|all right)\\b");
+    private static final Pattern SUCCESS_KEYWORDS = Pattern.compile("(?i)\\bsucce");
+    private static final Pattern FAILURE_KEYWORDS = Pattern.compile("(?i)\\b(?:why|fail|error|problem|wrong|cause)");
 
     /** Stop words that do not identify a question's subject. */
     private static final Pattern GENERIC_WORDS = Pattern.compile(
@@ -109,12 +110,12 @@ final class AssistantEvidenceCollector {
         classifier = PatternClassifier.of(store, query.project());
     }
 
-    AssistantEvidence evidence() {
+    AssistantEvidence collectEvidence() {
         // A narrow query is about one pattern id or one pasted log entry.
         if (query.isNarrow()) {
             TopPattern focusPattern = query.text().isEmpty() && query.analysis().isEmpty()
                     ? storedPattern(query.patternId())
-                    : query.text().isEmpty() ? patternById(query.patternId()) : pastedPattern();
+                    : query.text().isEmpty() ? patternById(query.patternId()) : classifyPastedEntry();
             return evidenceAbout(List.of(focusPattern), "", AssistantEvidence.Choice.ASKED);
         }
         // A follow-up such as "how do I fix it?" inherits the subject of an earlier question.
@@ -143,27 +144,28 @@ final class AssistantEvidenceCollector {
                     evidenceAbout(ids.stream().map(this::patternById).toList(), "", AssistantEvidence.Choice.ASKED));
         }
         String subject = question;
-        for (Pattern words : List.of(FREQUENT, HEALTH, GENERIC_WORDS, UNUSUAL, RELATED)) {
+        for (Pattern words :
+                List.of(FREQUENCY_KEYWORDS, HEALTH_KEYWORDS, GENERIC_WORDS, ANOMALY_KEYWORDS, CORRELATION_KEYWORDS)) {
             subject = words.matcher(subject).replaceAll(" ");
         }
         LogMessageTerms terms = new LogMessageTerms(subject);
         List<TopPattern> patterns = terms.plain().isEmpty() ? List.of() : search(subject, terms, question);
         if (patterns.stream().allMatch(candidate -> candidate.category() == LogErrorCategory.NONE)
-                && HEALTH.matcher(question).find()) {
+                && HEALTH_KEYWORDS.matcher(question).find()) {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
-        if (terms.size() == 0 && FREQUENT.matcher(question).find()) {
+        if (terms.size() == 0 && FREQUENCY_KEYWORDS.matcher(question).find()) {
             return Optional.of(topProblemsBy(
                     Comparator.comparingLong(candidate -> -candidate.problems()),
                     AssistantEvidence.Choice.MOST_FREQUENT));
         }
-        if (terms.size() == 0 && BEGINNING.matcher(question).find()) {
+        if (terms.size() == 0 && ONSET_KEYWORDS.matcher(question).find()) {
             return Optional.of(
                     topProblemsBy(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
         }
         if (terms.size() == 0
-                && CAUSE.matcher(question).find()
-                && !context.incident().isEmpty()) {
+                && ROOT_CAUSE_KEYWORDS.matcher(question).find()
+                && !context.largestIncidentFindings().isEmpty()) {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
         boolean isWeakMatch =
@@ -173,8 +175,8 @@ final class AssistantEvidenceCollector {
         if (Stream.of(evidence.focus(), evidence.anomalies(), evidence.correlations(), evidence.bottlenecks())
                 .allMatch(List::isEmpty)) {
             boolean hasSpecificSubject = terms.size() > 0
-                    || UNUSUAL.matcher(question).find()
-                    || RELATED.matcher(question).find();
+                    || ANOMALY_KEYWORDS.matcher(question).find()
+                    || CORRELATION_KEYWORDS.matcher(question).find();
             return hasSpecificSubject ? Optional.of(overview(AssistantEvidence.Choice.NOTHING_FITS)) : Optional.empty();
         }
         return Optional.of(evidence);
@@ -196,12 +198,12 @@ final class AssistantEvidenceCollector {
                 ? 0
                 : SIMILARITY_SHARE_MIN * matches.getFirst().similarity();
         // Exclude errors for questions about success, because a failed login shares most words with a successful one.
-        boolean wantsSuccess =
-                SUCCESS.matcher(question).find() && !WHY.matcher(question).find();
+        boolean wantsSuccess = SUCCESS_KEYWORDS.matcher(question).find()
+                && !FAILURE_KEYWORDS.matcher(question).find();
         // Rank errors first for questions about failures. Otherwise rank by word coverage first.
         Comparator<TopPattern> errorsFirst =
                 Comparator.comparing(candidate -> candidate.category() == LogErrorCategory.NONE);
-        Comparator<TopPattern> order = WHY.matcher(question).find()
+        Comparator<TopPattern> order = FAILURE_KEYWORDS.matcher(question).find()
                 ? errorsFirst
                 : Comparator.comparing((TopPattern candidate) -> !containsMostWords(terms, candidate))
                         .thenComparing(errorsFirst);
@@ -218,13 +220,13 @@ final class AssistantEvidenceCollector {
     private List<PatternSummary> summaries(CompletedAnalysis analysis) {
         return Stream.concat(
                         analysis.report().patterns().stream()
-                                .map(candidate -> summary(
+                                .map(candidate -> minimalSummary(
                                         candidate.patternId(),
                                         candidate.template(),
                                         candidate.count(),
                                         LogEntryLevel.UNKNOWN)),
                         analysis.comparisonInput(store).patterns().stream()
-                                .map(candidate -> summary(
+                                .map(candidate -> minimalSummary(
                                         candidate.id(),
                                         candidate.template(),
                                         candidate.count(),
@@ -234,20 +236,22 @@ final class AssistantEvidenceCollector {
     }
 
     /** Creates a minimal pattern summary, without name, timestamps or user edits. */
-    private static PatternSummary summary(String id, String template, long count, LogEntryLevel level) {
+    private static PatternSummary minimalSummary(String id, String template, long count, LogEntryLevel level) {
         return new PatternSummary(
                 id, template, null, count, null, null, level.text(), Map.of(), false, false, null, null);
     }
 
     private AssistantEvidence topProblemsBy(Comparator<TopPattern> order, AssistantEvidence.Choice choice) {
-        List<TopPattern> first =
-                context.problems().stream().sorted(order).limit(PROBLEMS_MAX).toList();
+        List<TopPattern> first = context.errorPatternsBySeverity().stream()
+                .sorted(order)
+                .limit(PROBLEMS_MAX)
+                .toList();
         return evidenceAbout(first, "", first.isEmpty() ? AssistantEvidence.Choice.ASKED : choice);
     }
 
     /** Returns the findings of the largest incident, if any, followed by the most severe and most frequent problems. */
     private AssistantEvidence overview(AssistantEvidence.Choice choice) {
-        List<TopPattern> problems = context.problems();
+        List<TopPattern> problems = context.errorPatternsBySeverity();
         // Include the most frequent problems too, because a flood of warnings matters as much as another single error.
         Stream<TopPattern> frequent =
                 problems.stream().sorted(Comparator.comparingLong(candidate -> -candidate.problems()));
@@ -256,7 +260,7 @@ final class AssistantEvidenceCollector {
                 .limit(PROBLEMS_MAX)
                 .toList();
         List<AnomalyFinding> incident =
-                context.incident().stream().limit(PROBLEMS_MAX).toList();
+                context.largestIncidentFindings().stream().limit(PROBLEMS_MAX).toList();
         if (incident.isEmpty()) {
             return evidenceAbout(worst, null, choice);
         }
@@ -269,14 +273,14 @@ final class AssistantEvidenceCollector {
                 context,
                 Stream.concat(
                                 incident.stream()
-                                        .map(candidate -> withKnowledge(patternOfFinding(candidate), candidate)),
+                                        .map(candidate -> withKnowledge(classifyFinding(candidate), candidate)),
                                 others)
                         .limit(PROBLEMS_MAX)
                         .toList(),
-                findings(
+                selectFindings(
                         AnalysisReport::anomalies, /* includeAll= */ false, candidate -> !incident.contains(candidate)),
-                findings(AnalysisReport::correlations, /* includeAll= */ true, _ -> true),
-                findings(AnalysisReport::bottlenecks, /* includeAll= */ true, _ -> true),
+                selectFindings(AnalysisReport::correlations, /* includeAll= */ true, _ -> true),
+                selectFindings(AnalysisReport::bottlenecks, /* includeAll= */ true, _ -> true),
                 choice);
     }
 
@@ -294,23 +298,24 @@ final class AssistantEvidenceCollector {
         return new AssistantEvidence(
                 context,
                 patterns.stream().map(item -> withKnowledge(item, null)).toList(),
-                findings(
+                selectFindings(
                         AnalysisReport::anomalies,
-                        questionMatches.test(UNUSUAL),
+                        questionMatches.test(ANOMALY_KEYWORDS),
                         item -> ids.contains(item.patternId())),
-                findings(
+                selectFindings(
                         AnalysisReport::correlations,
-                        questionMatches.test(RELATED),
+                        questionMatches.test(CORRELATION_KEYWORDS),
                         item -> ids.contains(item.first().patternId())
                                 || ids.contains(item.second().patternId())),
-                findings(
+                selectFindings(
                         AnalysisReport::bottlenecks,
-                        questionMatches.test(SLOW),
+                        questionMatches.test(LATENCY_KEYWORDS),
                         item -> ids.contains(item.patternId())),
                 choice);
     }
 
-    private <T> List<T> findings(Function<AnalysisReport, List<T>> kind, boolean includeAll, Predicate<T> isRelevant) {
+    private <T> List<T> selectFindings(
+            Function<AnalysisReport, List<T>> kind, boolean includeAll, Predicate<T> isRelevant) {
         return context.analysis().stream()
                 .flatMap(candidate -> kind.apply(candidate.report()).stream())
                 .filter(candidate -> includeAll || isRelevant.test(candidate))
@@ -330,12 +335,12 @@ final class AssistantEvidenceCollector {
     }
 
     /** Classifies the records of a change, which may differ in category from the rest of their pattern. */
-    private TopPattern patternOfFinding(AnomalyFinding finding) {
+    private TopPattern classifyFinding(AnomalyFinding finding) {
         AnomalyFinding.Change change = Objects.requireNonNull(finding.change());
         String id = Objects.requireNonNullElse(finding.patternId(), "");
         String template = Objects.requireNonNullElse(finding.template(), "");
-        return AnalysisPromptContext.classified(
-                summary(id, template, change.records(), LogEntryLevel.of(finding.level())),
+        return AnalysisPromptContext.toTopPattern(
+                minimalSummary(id, template, change.records(), LogEntryLevel.of(finding.level())),
                 change.evidence(),
                 classifier.classify(
                         List.of(id),
@@ -353,26 +358,26 @@ final class AssistantEvidenceCollector {
                         .or(() -> analysis.comparisonInput(store).patterns().stream()
                                 .filter(candidate -> candidate.id().equals(id))
                                 .findFirst()
-                                .map(this::rarePattern)))
+                                .map(this::reconstructRarePattern)))
                 .orElseGet(() -> storedPattern(id));
     }
 
     private TopPattern storedPattern(String id) {
-        return AnalysisPromptContext.classified(
+        return AnalysisPromptContext.toTopPattern(
                 new StoredPatternReader(store.rooms(query.project())).getWithExample(id), classifier);
     }
 
     /** Reconstructs a rare pattern, for which the analysis stored only the template, count and category. */
-    private TopPattern rarePattern(AnalysisComparisonInput.Item item) {
+    private TopPattern reconstructRarePattern(AnalysisComparisonInput.Item item) {
         // The real level was not stored. Choose one that makes the classifier agree on whether the pattern is an error.
         LogEntryLevel level =
                 item.category().equals(LogErrorCategory.NONE.text()) ? LogEntryLevel.DEBUG : LogEntryLevel.WARN;
         PatternClassification classification = classifier.classify(item.template(), level.text(), "");
-        return AnalysisPromptContext.classified(
-                summary(item.id(), item.template(), item.count(), LogEntryLevel.UNKNOWN), "", classification);
+        return AnalysisPromptContext.toTopPattern(
+                minimalSummary(item.id(), item.template(), item.count(), LogEntryLevel.UNKNOWN), "", classification);
     }
 
-    private TopPattern pastedPattern() {
+    private TopPattern classifyPastedEntry() {
         String text = InvisibleCharacterFilter.strip(query.text()).strip();
         ParsedLogEntry entry = new LogStreamParser("")
                 .parse(text.lines().map(RawLogLine::of).toList(), ZoneOffset.UTC, store.nowMillis())
@@ -381,6 +386,6 @@ final class AssistantEvidenceCollector {
         String message = entry.message().lines().findFirst().orElse("");
         PatternClassification classification =
                 classifier.classify(message, entry.level().text(), text);
-        return AnalysisPromptContext.classified(summary("", "", 1, entry.level()), text, classification);
+        return AnalysisPromptContext.toTopPattern(minimalSummary("", "", 1, entry.level()), text, classification);
     }
 }

@@ -49,7 +49,8 @@ final class PromptCache {
 
     Prepared get(AssistantQuery query, Supplier<Prepared> builder) {
         LogProjectRooms rooms = store.rooms(query.project());
-        List<String> versions = Stream.of(rooms.analyses(), rooms.classes(), rooms.room(LogProjectRooms.KNOWLEDGE))
+        List<String> versions = Stream.of(
+                        rooms.analyses(), rooms.classifications(), rooms.room(LogProjectRooms.KNOWLEDGE))
                 .map(PromptCache::version)
                 .toList();
         String state = version(rooms.state());

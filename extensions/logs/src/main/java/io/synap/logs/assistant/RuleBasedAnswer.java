@@ -33,14 +33,14 @@ final class RuleBasedAnswer {
 
     private static final int LINE_TOKENS_MAX = 160;
     private static final int ENTRY_TOKENS_MAX = 400;
-    private static final Pattern COUNTING =
+    private static final Pattern COUNTING_QUESTION =
             Pattern.compile("(?i)\\b(?:how many|who|which (?:ip|address|user|host)\\w*)\\b");
 
     private final AssistantEvidence evidence;
     private final TextRedactor redactor;
     private final StringBuilder text = new StringBuilder();
     /** Maps advice and knowledge ids that were already printed to their item number. */
-    private final Map<Object, Integer> alreadyPrinted = new HashMap<>();
+    private final Map<Object, Integer> itemNumbersByPrintedContent = new HashMap<>();
 
     private RuleBasedAnswer(AssistantEvidence evidence, TextRedactor redactor) {
         this.evidence = evidence;
@@ -49,6 +49,8 @@ final class RuleBasedAnswer {
 
     static String of(AssistantQuery query, AssistantEvidence evidence, TextRedactor redactor) {
         RuleBasedAnswer answer = new RuleBasedAnswer(evidence, redactor);
+        // Register the secrets in the examples with the redactor first, so that it also masks them elsewhere in the
+        // answer.
         evidence.focus().forEach(item -> redactor.learn(item.pattern().example()));
         if (!query.isNarrow()) {
             answer.appendIncidents();
@@ -58,7 +60,8 @@ final class RuleBasedAnswer {
             answer.appendItem(evidence.focus().get(i), query.isNarrow() ? 0 : i + 1);
         }
         answer.appendFindings();
-        if (COUNTING.matcher(query.question()).find() && !evidence.focus().isEmpty()) {
+        if (COUNTING_QUESTION.matcher(query.question()).find()
+                && !evidence.focus().isEmpty()) {
             answer.text.append("\nThese counts are of whole patterns. To count or list values, such as users or"
                     + " addresses, search the records.");
         }
@@ -66,7 +69,7 @@ final class RuleBasedAnswer {
     }
 
     private void appendIncidents() {
-        List<AnomalyFinding> incident = evidence.context().incident();
+        List<AnomalyFinding> incident = evidence.context().largestIncidentFindings();
         long incidentItemCount =
                 evidence.focus().stream().filter(item -> item.finding() != null).count();
         if (incidentItemCount > 0 || (!incident.isEmpty() && evidence.choice() == AssistantEvidence.Choice.EARLIEST)) {
@@ -93,10 +96,10 @@ final class RuleBasedAnswer {
                 .collect(Collectors.groupingBy(element -> changeOf(element).incident()))
                 .values()
                 .stream()
-                .sorted(Comparator.comparingLong(element -> -endOf(element)))
+                .sorted(Comparator.comparingLong(element -> -incidentEndMillis(element)))
                 .limit(OTHER_INCIDENTS_MAX)
-                .forEach(element -> text.append(
-                        "A smaller one " + describeTimeSpan(element) + ": " + heading(element.getFirst()) + ".\n"));
+                .forEach(element -> text.append("A smaller one " + describeTimeSpan(element) + ": "
+                        + redactedHeading(element.getFirst()) + ".\n"));
     }
 
     private static AnomalyFinding.Change changeOf(AnomalyFinding finding) {
@@ -104,7 +107,7 @@ final class RuleBasedAnswer {
     }
 
     /** Returns the incident's end. Ignores secondary silences, whose next record can come long after recovery. */
-    private static long endOf(List<AnomalyFinding> incident) {
+    private static long incidentEndMillis(List<AnomalyFinding> incident) {
         return incident.stream()
                 .filter(finding -> finding.kind() != Kind.SILENCE || finding.equals(incident.getFirst()))
                 .mapToLong(AnomalyFinding::toMs)
@@ -113,13 +116,13 @@ final class RuleBasedAnswer {
     }
 
     private static String describeTimeSpan(List<AnomalyFinding> incident) {
-        return "began at " + time(changeOf(incident.getFirst()).beganMs())
+        return "began at " + formatTime(changeOf(incident.getFirst()).beganMs())
                 + (incident.stream().anyMatch(finding -> changeOf(finding).ongoing())
                         ? " and lasts until the end of the records"
-                        : " and ended at about " + time(endOf(incident)));
+                        : " and ended at about " + formatTime(incidentEndMillis(incident)));
     }
 
-    private String heading(AnomalyFinding finding) {
+    private String redactedHeading(AnomalyFinding finding) {
         AnomalyFinding.Change change = changeOf(finding);
         redactor.learn(change.evidence());
         String subject = change.exception() != null
@@ -130,9 +133,9 @@ final class RuleBasedAnswer {
     }
 
     private void appendChange(
-            AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
-        text.append("\n" + number + ". " + heading(finding))
-                .append("\nWhat happened: From " + time(finding.fromMs())
+            AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int itemNumber) {
+        text.append("\n" + itemNumber + ". " + redactedHeading(finding))
+                .append("\nWhat happened: From " + formatTime(finding.fromMs())
                         + (change.resolutionMs() > 1000
                                 ? " (to within " + AnomalyTextFormat.duration((double) change.resolutionMs()) + ")"
                                 : "")
@@ -150,15 +153,17 @@ final class RuleBasedAnswer {
         TopPattern pattern = item.pattern();
         if (finding.kind() != Kind.SILENCE && finding.kind() != Kind.LATENCY && pattern.confidence() > 0) {
             appendAdvice(
-                    TroubleshootingAdvice.of(pattern), number, citeRule(pattern, redactor.apply(pattern.example())));
+                    TroubleshootingAdvice.of(pattern),
+                    itemNumber,
+                    citeRule(pattern, redactor.apply(pattern.example())));
         }
-        item.knowledge().forEach(entry -> appendKnowledge(entry, number));
+        item.knowledge().forEach(entry -> appendKnowledge(entry, itemNumber));
     }
 
     private void appendSummary() {
         text.append(evidence.context()
                 .analysis()
-                .map(this::summary)
+                .map(this::formatSummary)
                 .orElse("The project has no completed analysis, so this is about its patterns alone."));
         text.append(evidence.choice().sentence).append('\n');
         if (!evidence.focus().isEmpty()
@@ -169,11 +174,11 @@ final class RuleBasedAnswer {
         }
     }
 
-    private String summary(CompletedAnalysis analysis) {
+    private String formatSummary(CompletedAnalysis analysis) {
         AnalysisReport.Summary totals = analysis.report().summary();
         long problems =
                 totals.classes().values().stream().mapToLong(count -> count).sum();
-        return "The analysis " + analysis.id() + " has " + records(totals.records())
+        return "The analysis " + analysis.id() + " has " + formatRecordCount(totals.records())
                 + (totals.firstMs() == null || totals.lastMs() == null
                         ? ""
                         : formatTimeRange(totals.firstMs(), totals.lastMs()))
@@ -191,11 +196,11 @@ final class RuleBasedAnswer {
                         .collect(Collectors.joining());
     }
 
-    /** @param number the item's list number, or 0 for a standalone item */
-    private void appendItem(AssistantEvidence.Item item, int number) {
+    /** @param itemNumber the item's list number, or 0 for a standalone item */
+    private void appendItem(AssistantEvidence.Item item, int itemNumber) {
         AnomalyFinding finding = item.finding();
         if (finding != null && finding.change() != null) {
-            appendChange(item, finding, finding.change(), number);
+            appendChange(item, finding, finding.change(), itemNumber);
             return;
         }
         TopPattern pattern = item.pattern();
@@ -203,14 +208,14 @@ final class RuleBasedAnswer {
         String template = redactor.apply(pattern.template());
         boolean isProblem = pattern.category() != LogErrorCategory.NONE;
         text.append('\n')
-                .append(number == 0 ? "" : number + ". ")
+                .append(itemNumber == 0 ? "" : itemNumber + ". ")
                 .append(truncateToLine(template.isEmpty() ? example : template));
         text.append("\nWhat happened: ")
                 .append(
                         pattern.patternId().isEmpty()
                                 ? "An entry"
                                 : (isProblem && pattern.problems() < pattern.count() ? pattern.problems() + " of " : "")
-                                        + records(pattern.count()) + " of the pattern " + pattern.patternId())
+                                        + formatRecordCount(pattern.count()) + " of the pattern " + pattern.patternId())
                 .append(
                         pattern.level().equals(LogEntryLevel.UNKNOWN.text())
                                 ? ""
@@ -233,14 +238,14 @@ final class RuleBasedAnswer {
                 .reduce((_, last) -> last)
                 .ifPresent(line -> appendDetail(truncateToLine(line)));
         TroubleshootingAdvice advice = TroubleshootingAdvice.of(pattern);
-        if (isProblem || number == 0) {
-            appendAdvice(advice, number, citeRule(pattern, template + example));
+        if (isProblem || itemNumber == 0) {
+            appendAdvice(advice, itemNumber, citeRule(pattern, template + example));
         }
-        item.knowledge().forEach(entry -> appendKnowledge(entry, number));
+        item.knowledge().forEach(entry -> appendKnowledge(entry, itemNumber));
     }
 
-    private void appendAdvice(TroubleshootingAdvice advice, int number, String ruleCitation) {
-        Integer earlier = alreadyPrinted.putIfAbsent(advice, number);
+    private void appendAdvice(TroubleshootingAdvice advice, int itemNumber, String ruleCitation) {
+        Integer earlier = itemNumbersByPrintedContent.putIfAbsent(advice, itemNumber);
         if (earlier != null) {
             text.append("Likely cause and what to check: as for ")
                     .append(earlier)
@@ -273,11 +278,11 @@ final class RuleBasedAnswer {
                 .orElse(" (This is a guess: no rule fits.)");
     }
 
-    private void appendKnowledge(KnowledgeSuggester.Suggestion entry, int number) {
+    private void appendKnowledge(KnowledgeSuggester.Suggestion entry, int itemNumber) {
         text.append(entry.own() ? "Knowledge base: " : "Public entry of another project: ")
                 .append(redactedLine(entry.title()))
                 .append(" (" + entry.id() + ", score " + AnomalyTextFormat.number(entry.score()) + ")\n");
-        if (alreadyPrinted.putIfAbsent(entry.id(), number) == null) {
+        if (itemNumbersByPrintedContent.putIfAbsent(entry.id(), itemNumber) == null) {
             appendParagraph("Cause: ", entry.cause());
             appendParagraph("Solution: ", entry.solution());
             appendParagraph("Links: ", String.join(" ", entry.links()));
@@ -297,7 +302,7 @@ final class RuleBasedAnswer {
         appendList(
                 "Unusual",
                 evidence.anomalies(),
-                anomaly -> time(anomaly.fromMs()) + ", "
+                anomaly -> formatTime(anomaly.fromMs()) + ", "
                         + redactedLine(Objects.requireNonNullElse(
                                 anomaly.template(),
                                 anomaly.change() != null
@@ -316,7 +321,7 @@ final class RuleBasedAnswer {
                         + AnomalyTextFormat.duration(bottleneck.p50Ms()) + ", p95 "
                         + AnomalyTextFormat.duration(bottleneck.p95Ms())
                         + " in "
-                        + records(bottleneck.count())
+                        + formatRecordCount(bottleneck.count())
                         + "; trend " + bottleneck.trend().direction() + ".");
     }
 
@@ -325,8 +330,8 @@ final class RuleBasedAnswer {
         items.stream().map(sentence).distinct().forEach(element -> appendDetail("- " + element));
     }
 
-    private String quotedSubject(CorrelationFinding.Subject quotedSubject) {
-        return '"' + redactedLine(Objects.requireNonNullElse(quotedSubject.template(), quotedSubject.project())) + '"';
+    private String quotedSubject(CorrelationFinding.Subject subject) {
+        return '"' + redactedLine(Objects.requireNonNullElse(subject.template(), subject.project())) + '"';
     }
 
     private void appendDetail(String line) {
@@ -342,15 +347,17 @@ final class RuleBasedAnswer {
         return LlmTokenEstimator.truncate(redacted.lines().findFirst().orElse(""), LINE_TOKENS_MAX);
     }
 
-    private static String records(long count) {
+    private static String formatRecordCount(long count) {
         return count + (count == 1 ? " record" : " records");
     }
 
     private static String formatTimeRange(long from, long to) {
-        return time(from).equals(time(to)) ? " at " + time(from) : " from " + time(from) + " to " + time(to);
+        return formatTime(from).equals(formatTime(to))
+                ? " at " + formatTime(from)
+                : " from " + formatTime(from) + " to " + formatTime(to);
     }
 
-    private static String time(long millis) {
+    private static String formatTime(long millis) {
         return Instant.ofEpochSecond(Math.floorDiv(millis, 1000)).toString();
     }
 }

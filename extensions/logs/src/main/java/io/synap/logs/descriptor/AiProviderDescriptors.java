@@ -64,16 +64,16 @@ public final class AiProviderDescriptors {
 
     public static final CommandSpec GET_AI = SCOPED.read("logs.get_ai", "Shows the AI providers of a project.")
             .returns(PROJECT, PROVIDER_CHOICE)
-            .at(CommandRoute.get(PROJECT_PATH + "/ai"));
+            .route(CommandRoute.get(PROJECT_PATH + "/ai"));
     public static final CommandSpec SET_AI = SCOPED.configure(
                     "logs.set_ai", "Chooses the AI providers of a project, in their order.")
             .takes(optional(PROVIDERS))
             .returns(PROJECT, PROVIDER_CHOICE)
-            .at(CommandRoute.put(PROJECT_PATH + "/ai"));
+            .route(CommandRoute.put(PROJECT_PATH + "/ai"));
     public static final CommandSpec RESET_AI = SCOPED.configure(
                     "logs.reset_ai", "Lets a project use the default AI providers of the server.")
             .returns(PROJECT, PROVIDER_CHOICE)
-            .at(CommandRoute.delete(PROJECT_PATH + "/ai"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/ai"));
     public static final CommandSpec TEST_AI = SCOPED.configure(
                     "logs.test_ai", "Asks the AI providers of a project a question without logs.")
             .rateLimitedAs(RateLimitClass.AI)
@@ -88,21 +88,21 @@ public final class AiProviderDescriptors {
                             .orNull(),
                     flag("cached", "Whether the answer is from the cache."),
                     flag("truncated", "Whether the limit of tokens or a filter of the provider has ended the text."))
-            .at(CommandRoute.post(PROJECT_PATH + "/ai/test"));
+            .route(CommandRoute.post(PROJECT_PATH + "/ai/test"));
     public static final CommandSpec LIST_BREAKERS = READING.admin(
                     "logs.list_breakers", "Shows the circuit breakers of the AI providers.")
             .returns(BREAKERS)
-            .at(CommandRoute.get("/api/v1/circuit-breakers").listing("breakers"));
+            .route(CommandRoute.get("/api/v1/circuit-breakers").paginating("breakers"));
     // Breakers and the cache are node-local memory, so resetting them is not a write command.
     public static final CommandSpec RESET_BREAKERS = READING.admin(
                     "logs.reset_breakers", "Closes the circuit breaker of one AI provider, or all.")
             .takes(optional(PROVIDER))
             .returns(BREAKERS)
-            .at(CommandRoute.post("/api/v1/circuit-breakers/reset"));
+            .route(CommandRoute.post("/api/v1/circuit-breakers/reset"));
     public static final CommandSpec CLEAR_CACHE = READING.admin(
                     "logs.clear_cache", "Removes all cached answers of AI providers.")
             .returns(integer("cleared", "How many answers were removed."))
-            .at(CommandRoute.post("/api/v1/cache/clear"));
+            .route(CommandRoute.post("/api/v1/cache/clear"));
 
     private AiProviderDescriptors() {}
 }

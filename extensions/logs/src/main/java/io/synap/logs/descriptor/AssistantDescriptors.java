@@ -83,7 +83,7 @@ public final class AssistantDescriptors {
             .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(PATTERN_ID, TEXT), ASSISTANT_OPTIONS)
             .returns(ASSISTANT_REPLY)
-            .at(post(ExtensionDescriptorFactory.PROJECT_PATH + "/explain")
+            .route(post(ExtensionDescriptorFactory.PROJECT_PATH + "/explain")
                     .produces("application/json", "text/event-stream"));
     public static final CommandSpec CHAT = ALL.read(
                     "logs.chat", "Answers a question about an analysis, by a model or by rules.")
@@ -91,7 +91,7 @@ public final class AssistantDescriptors {
             .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(MESSAGE, MESSAGES), ASSISTANT_OPTIONS)
             .returns(ASSISTANT_REPLY)
-            .at(post(ExtensionDescriptorFactory.PROJECT_PATH + "/chat")
+            .route(post(ExtensionDescriptorFactory.PROJECT_PATH + "/chat")
                     .produces("text/event-stream", "application/json"));
 
     private AssistantDescriptors() {}

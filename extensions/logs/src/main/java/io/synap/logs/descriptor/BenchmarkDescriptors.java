@@ -68,25 +68,25 @@ public final class BenchmarkDescriptors {
     public static final CommandSpec START = WRITING.admin("benchmark.start", "Starts the built-in benchmark.")
             .takes(optional(FAMILIES, DURATION_MS, CLIENTS, VALUE_BYTES))
             .returns(BENCHMARK_TYPE)
-            .at(CommandRoute.post("/api/v1/benchmarks").status(202));
+            .route(CommandRoute.post("/api/v1/benchmarks").withStatus(202));
     public static final CommandSpec LIST = READING.admin(
                     "benchmark.list", "Lists the last runs of the benchmark, the newest first.")
             .returns(array("benchmarks", BENCHMARK_TYPE, "The last 20 runs."))
-            .at(CommandRoute.get("/api/v1/benchmarks").listing("benchmarks"));
+            .route(CommandRoute.get("/api/v1/benchmarks").paginating("benchmarks"));
     public static final CommandSpec GET = READING.admin("benchmark.get", "Shows a run of the benchmark.")
             .takes(ID)
             .returns(BENCHMARK_TYPE)
-            .at(CommandRoute.get("/api/v1/benchmarks/{id}"));
+            .route(CommandRoute.get("/api/v1/benchmarks/{id}"));
     public static final CommandSpec REPORT = READING.admin(
                     "benchmark.report", "Shows a run of the benchmark as a web page.")
-            .unnamed()
+            .notCallableByName()
             .takes(ID)
-            .at(CommandRoute.get("/api/v1/benchmarks/{id}/report").produces("text/html"));
+            .route(CommandRoute.get("/api/v1/benchmarks/{id}/report").produces("text/html"));
     public static final CommandSpec CANCEL = WRITING.admin(
                     "benchmark.cancel", "Ends a run of the benchmark, if it is running.")
             .takes(ID)
             .returns(BENCHMARK_TYPE)
-            .at(CommandRoute.post("/api/v1/benchmarks/{id}/cancel"));
+            .route(CommandRoute.post("/api/v1/benchmarks/{id}/cancel"));
 
     private BenchmarkDescriptors() {}
 }

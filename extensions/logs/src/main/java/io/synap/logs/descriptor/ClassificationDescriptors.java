@@ -72,42 +72,42 @@ public final class ClassificationDescriptors {
                     "logs.get_rules", "Shows the rules that classify the patterns of a project.")
             .takes(optional(BUILT_IN))
             .returns(CLASSIFICATION_RULES, TEXT)
-            .at(CommandRoute.get(PROJECT_PATH + "/classes/rules"));
+            .route(CommandRoute.get(PROJECT_PATH + "/classes/rules"));
     public static final CommandSpec SET_RULES = ALL.configure("logs.set_rules", "Replaces the rules of a project.")
             .takes(optional(RULES, TEXT))
             .returns(CLASSIFICATION_RULES, TEXT)
-            .at(CommandRoute.put(PROJECT_PATH + "/classes/rules"));
+            .route(CommandRoute.put(PROJECT_PATH + "/classes/rules"));
     public static final CommandSpec GET_RULES_FILE = ALL.read(
                     "logs.get_rules_file", "Shows the rules of a project as YAML.")
-            .unnamed()
+            .notCallableByName()
             .takes(ExtensionDescriptorFactory.ANY_PARAMETERS, optional(BUILT_IN))
             .returns(LogCommandFields.SHIPPER_RESPONSE)
-            .at(CommandRoute.get(PROJECT_PATH + "/classes/rules.yaml").produces("application/yaml"));
+            .route(CommandRoute.get(PROJECT_PATH + "/classes/rules.yaml").produces("application/yaml"));
     public static final CommandSpec SET_RULES_FILE = ALL.configure(
                     "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
-            .unnamed()
+            .notCallableByName()
             .returns(CLASSIFICATION_RULES, TEXT)
-            .at(CommandRoute.put(PROJECT_PATH + "/classes/rules.yaml").body(CommandRoute.Body.BYTES));
+            .route(CommandRoute.put(PROJECT_PATH + "/classes/rules.yaml").withBody(CommandRoute.Body.BYTES));
     public static final CommandSpec CLASSIFY = ALL.read("logs.classify", "Classifies a message, and stores nothing.")
             .takes(MESSAGE, optional(LogCommandFields.LEVEL, RULES, TEXT))
             .returns(TEMPLATE, LogCommandFields.LEVEL, CLASSIFICATION)
-            .at(CommandRoute.post(PROJECT_PATH + "/classes/test"));
+            .route(CommandRoute.post(PROJECT_PATH + "/classes/test"));
     public static final CommandSpec CORRECT_PATTERN = ALL.configure(
                     "logs.correct_pattern",
                     "Sets the category or the severity of a pattern. The correction also influences similar patterns.")
             .takes(ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
             .returns(CLASSIFICATION)
-            .at(CommandRoute.put(PROJECT_PATH + "/patterns/{id}/correction"));
+            .route(CommandRoute.put(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec UNDO_CORRECTION = ALL.configure(
                     "logs.undo_correction", "Removes the correction of a pattern.")
             .takes(ID)
             .returns(LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/correction"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec LIST_CORRECTIONS = ALL.read(
                     "logs.list_corrections", "Lists the corrections of a project, the latest first.")
             .takes(filters(CLASS_CORRECTION_TYPE), LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(CLASS_CORRECTION_TYPE, "The corrections."))
-            .at(CommandRoute.get(PROJECT_PATH + "/classes/corrections"));
+            .route(CommandRoute.get(PROJECT_PATH + "/classes/corrections"));
 
     private ClassificationDescriptors() {}
 }

@@ -53,33 +53,33 @@ public final class FileUploadDescriptors {
 
     public static final CommandSpec UPLOAD_FILE = ALL.write(
                     "logs.upload_file", "Uploads a log file, as the body or in a form.")
-            .unnamed()
+            .notCallableByName()
             .takes(optional(LogCommandFields.NAME, WAIT))
             .returns(LOG_FILE_TYPE, optional(array("others", LOG_FILE_TYPE, "The further files of a form.")))
-            .at(CommandRoute.post(PROJECT_PATH + "/files")
-                    .body(CommandRoute.Body.STREAM)
-                    .status(201))
-            .at(CommandRoute.put(PROJECT_PATH + "/files")
+            .route(CommandRoute.post(PROJECT_PATH + "/files")
+                    .withBody(CommandRoute.Body.STREAM)
+                    .withStatus(201))
+            .route(CommandRoute.put(PROJECT_PATH + "/files")
                     .superseded()
-                    .body(CommandRoute.Body.STREAM)
-                    .status(201));
+                    .withBody(CommandRoute.Body.STREAM)
+                    .withStatus(201));
     public static final CommandSpec LIST_FILES = ALL.read("logs.list_files", "Lists the files of a project.")
             .takes(
                     optional(DELETED),
                     filters(LOG_FILE_TYPE.except(PROJECT, ENTRIES, FORMATS, PROBLEMS, WARNINGS)),
                     LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(LOG_FILE_TYPE, "The files."))
-            .at(CommandRoute.get(PROJECT_PATH + "/files"));
+            .route(CommandRoute.get(PROJECT_PATH + "/files"));
     public static final CommandSpec GET_FILE = ALL.read(
                     "logs.get_file", "Shows a file with the progress of its upload.")
             .takes(ID)
             .returns(LOG_FILE_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/files/{id}"));
+            .route(CommandRoute.get(PROJECT_PATH + "/files/{id}"));
     public static final CommandSpec DELETE_FILE = ALL.configure(
                     "logs.delete_file", "Hides a file and its records, or removes them.")
             .takes(ID, optional(LogCommandFields.HARD))
             .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/files/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/files/{id}"));
 
     private FileUploadDescriptors() {}
 }

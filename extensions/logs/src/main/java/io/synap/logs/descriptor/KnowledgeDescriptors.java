@@ -57,8 +57,8 @@ public final class KnowledgeDescriptors {
     private static final Field NEXT = string(
             "next", "The value of after for the next page of an export; absent on the last one. An import ignores it.");
 
-    private static final FieldSchema TEXTS = FieldSchema.of(TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS);
-    private static final FieldSchema VOTES = FieldSchema.of(
+    private static final FieldSchema TEXT_FIELDS = FieldSchema.of(TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS);
+    private static final FieldSchema VOTE_COUNT_FIELDS = FieldSchema.of(
             integer("helpful_votes", "The number of helpful votes."),
             integer("unhelpful_votes", "The number of unhelpful votes."));
     private static final FieldSchema KNOWLEDGE_ENTRY_TYPE = type(
@@ -66,10 +66,10 @@ public final class KnowledgeDescriptors {
             ID,
             TITLE,
             optional(PATTERN_IDS),
-            TEXTS,
+            TEXT_FIELDS,
             LINKS,
             VISIBILITY,
-            VOTES,
+            VOTE_COUNT_FIELDS,
             UPDATED_MS,
             optional(
                     PROJECT,
@@ -79,8 +79,9 @@ public final class KnowledgeDescriptors {
                     LogCommandFields.CREATED_MS,
                     LogCommandFields.DELETED_MS,
                     flag("own_vote", "The caller's vote, true for helpful; absent without a vote, and in lists.")));
-    private static final FieldSchema CONTENT = optional(PATTERN_IDS, TEXTS, LINKS, VISIBILITY);
-    private static final FieldSchema KNOWLEDGE_CONTENT_TYPE = type("KnowledgeContent", ID, TITLE, CONTENT);
+    private static final FieldSchema OPTIONAL_CONTENT_FIELDS = optional(PATTERN_IDS, TEXT_FIELDS, LINKS, VISIBILITY);
+    private static final FieldSchema KNOWLEDGE_CONTENT_TYPE =
+            type("KnowledgeContent", ID, TITLE, OPTIONAL_CONTENT_FIELDS);
     private static final FieldSchema KNOWLEDGE_REASON_TYPE = type(
             "KnowledgeReason",
             string("kind", "The type of the match.").oneOf("pattern", "template", "words", "meaning", "feedback"),
@@ -100,89 +101,91 @@ public final class KnowledgeDescriptors {
             SOLUTION,
             TAGS,
             LINKS);
-    private static final FieldSchema ENTRY_FILTERS = filters(ID, TITLE, TEXTS, VOTES, UPDATED_MS);
+    private static final FieldSchema ENTRY_FILTERS = filters(ID, TITLE, TEXT_FIELDS, VOTE_COUNT_FIELDS, UPDATED_MS);
     private static final FieldSchema ENTRY_PAGE =
             FieldSchema.of(LogCommandFields.pageOf(KNOWLEDGE_ENTRY_TYPE, "The entries."));
     public static final Field ENTRIES = array("entries", KNOWLEDGE_CONTENT_TYPE, "The entries, at most 1,000.");
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
-    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
+    private static final CommandGroup PROJECT_COMMANDS = ExtensionDescriptorFactory.onProject(ALL);
 
-    public static final CommandSpec CREATE = SCOPED.configure(
-                    "logs.knowledge.create", "Adds an entry to the knowledge base.")
-            .takes(optional(ID), TITLE, CONTENT)
+    public static final CommandSpec CREATE = PROJECT_COMMANDS
+            .configure("logs.knowledge.create", "Adds an entry to the knowledge base.")
+            .takes(optional(ID), TITLE, OPTIONAL_CONTENT_FIELDS)
             .returns(KNOWLEDGE_ENTRY_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/knowledge").status(201));
-    public static final CommandSpec LIST = SCOPED.read("logs.knowledge.list", "Lists the entries of a project.")
+            .route(CommandRoute.post(PROJECT_PATH + "/knowledge").withStatus(201));
+    public static final CommandSpec LIST = PROJECT_COMMANDS
+            .read("logs.knowledge.list", "Lists the entries of a project.")
             .takes(
                     optional(TAG, LogCommandFields.DELETED),
                     ENTRY_FILTERS,
                     filters(PATTERN_IDS, VISIBILITY, VERSION, UPDATED_BY, LogCommandFields.CREATED_MS),
                     LIST_OPTIONS)
             .returns(ENTRY_PAGE)
-            .at(CommandRoute.get(PROJECT_PATH + "/knowledge"));
+            .route(CommandRoute.get(PROJECT_PATH + "/knowledge"));
     public static final CommandSpec LIST_PUBLIC = ALL.read(
                     "logs.knowledge.list_public", "Lists the public entries of all projects.")
             .takes(optional(TAG), ENTRY_FILTERS, LIST_OPTIONS)
             .returns(ENTRY_PAGE)
-            .at(CommandRoute.get("/api/v1/knowledge/public"));
-    public static final CommandSpec GET = SCOPED.read(
-                    "logs.knowledge.get", "Shows an entry of a project, or a public one.")
+            .route(CommandRoute.get("/api/v1/knowledge/public"));
+    public static final CommandSpec GET = PROJECT_COMMANDS
+            .read("logs.knowledge.get", "Shows an entry of a project, or a public one.")
             .takes(ID, optional(VERSION))
             .returns(KNOWLEDGE_ENTRY_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}"));
-    public static final CommandSpec UPDATE = SCOPED.configure(
-                    "logs.knowledge.update", "Updates the given fields of an entry.")
-            .takes(ID, optional(EXPECTED_VERSION, TITLE), CONTENT)
+            .route(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}"));
+    public static final CommandSpec UPDATE = PROJECT_COMMANDS
+            .configure("logs.knowledge.update", "Updates the given fields of an entry.")
+            .takes(ID, optional(EXPECTED_VERSION, TITLE), OPTIONAL_CONTENT_FIELDS)
             .returns(KNOWLEDGE_ENTRY_TYPE)
-            .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}"));
-    public static final CommandSpec DELETE = SCOPED.configure(
-                    "logs.knowledge.delete", "Soft-deletes an entry, or permanently removes it with its versions.")
+            .route(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}"));
+    public static final CommandSpec DELETE = PROJECT_COMMANDS
+            .configure("logs.knowledge.delete", "Soft-deletes an entry, or permanently removes it with its versions.")
             .takes(ID, optional(LogCommandFields.HARD, EXPECTED_VERSION))
             .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"));
-    public static final CommandSpec VERSIONS = SCOPED.read("logs.knowledge.versions", "Lists the versions of an entry.")
+            .route(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"));
+    public static final CommandSpec VERSIONS = PROJECT_COMMANDS
+            .read("logs.knowledge.versions", "Lists the versions of an entry.")
             .takes(ID, filters(VERSION, TITLE, UPDATED_BY, UPDATED_MS), LIST_OPTIONS)
             .returns(ENTRY_PAGE)
-            .at(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}/versions"));
-    public static final CommandSpec RESTORE = SCOPED.configure(
-                    "logs.knowledge.restore", "Restores a deleted entry, or the content of a former version.")
+            .route(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}/versions"));
+    public static final CommandSpec RESTORE = PROJECT_COMMANDS
+            .configure("logs.knowledge.restore", "Restores a deleted entry, or the content of a former version.")
             .takes(ID, optional(VERSION, EXPECTED_VERSION))
             .returns(KNOWLEDGE_ENTRY_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/knowledge/{id}/restore"));
-    public static final CommandSpec VOTE = SCOPED.write(
-                    "logs.knowledge.vote", "Sets whether an entry has helped the caller.")
+            .route(CommandRoute.post(PROJECT_PATH + "/knowledge/{id}/restore"));
+    public static final CommandSpec VOTE = PROJECT_COMMANDS
+            .write("logs.knowledge.vote", "Sets whether an entry has helped the caller.")
             .takes(ID, HELPFUL)
             .returns(KNOWLEDGE_ENTRY_TYPE)
-            .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}/feedback"));
-    public static final CommandSpec UNDO_VOTE = SCOPED.write(
-                    "logs.knowledge.undo_vote", "Removes the caller's vote on an entry.")
+            .route(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}/feedback"));
+    public static final CommandSpec UNDO_VOTE = PROJECT_COMMANDS
+            .write("logs.knowledge.undo_vote", "Removes the caller's vote on an entry.")
             .takes(ID)
             .returns(KNOWLEDGE_ENTRY_TYPE)
-            .at(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}/feedback"));
-    public static final CommandSpec SUGGEST = SCOPED.read(
-                    "logs.knowledge.suggest", "Finds the entries that fit a pattern or a text.")
+            .route(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}/feedback"));
+    public static final CommandSpec SUGGEST = PROJECT_COMMANDS
+            .read("logs.knowledge.suggest", "Finds the entries that fit a pattern or a text.")
             .takes(optional(PATTERN_ID, TEXT, KNOWLEDGE_LIMIT))
             .returns(
                     array("suggestions", KNOWLEDGE_SUGGESTION_TYPE, "The entries that fit, the best first."),
                     string("encoder", "The embedding encoder; empty if there are no entries."),
                     integer("entries", "How many entries were searched."),
                     integer("entries_without_vector", "The number of entries that have no model embedding yet."))
-            .at(CommandRoute.get(PROJECT_PATH + "/knowledge-suggestions"))
-            .at(CommandRoute.post(PROJECT_PATH + "/knowledge-suggestions"));
-    public static final CommandSpec EXPORT = SCOPED.read(
-                    "logs.knowledge.export", "Exports the entries in the import format.")
+            .route(CommandRoute.get(PROJECT_PATH + "/knowledge-suggestions"))
+            .route(CommandRoute.post(PROJECT_PATH + "/knowledge-suggestions"));
+    public static final CommandSpec EXPORT = PROJECT_COMMANDS
+            .read("logs.knowledge.export", "Exports the entries in the import format.")
             .takes(optional(AFTER))
             .returns(ENTRIES, optional(NEXT))
-            .at(CommandRoute.get(PROJECT_PATH + "/knowledge-export").superseded());
-    public static final CommandSpec IMPORT = SCOPED.configure(
-                    "logs.knowledge.import", "Adds or replaces entries by their ids.")
+            .route(CommandRoute.get(PROJECT_PATH + "/knowledge-export").superseded());
+    public static final CommandSpec IMPORT = PROJECT_COMMANDS
+            .configure("logs.knowledge.import", "Adds or replaces entries by their ids.")
             .takes(ENTRIES, optional(NEXT))
             .returns(
                     integer("created", "The number of created entries."),
                     integer("updated", "The number of updated entries."),
                     integer("unchanged", "The number of unchanged entries."))
-            .at(CommandRoute.post(PROJECT_PATH + "/knowledge-import"));
+            .route(CommandRoute.post(PROJECT_PATH + "/knowledge-import"));
 
     private KnowledgeDescriptors() {}
 }

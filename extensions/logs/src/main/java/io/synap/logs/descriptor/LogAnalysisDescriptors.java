@@ -41,7 +41,7 @@ public final class LogAnalysisDescriptors {
             .oneOf("queued", "running", "completed", "failed", "cancelled");
     private static final Field ERROR =
             string("error", "The reason why the analysis failed.").orNull();
-    private static final Field ANALYSIS_ERRORS =
+    private static final Field ERROR_RECORD_COUNT =
             integer("errors", "The number of records with the level error or fatal.");
     private static final Field FIRST_MS =
             integer("first_ms", "The time of the earliest record.").orNull();
@@ -66,7 +66,7 @@ public final class LogAnalysisDescriptors {
             "AnalysisSummary",
             integer("records", "The number of records."),
             LogCommandFields.LINES,
-            ANALYSIS_ERRORS,
+            ERROR_RECORD_COUNT,
             LogProjectDescriptors.PATTERNS,
             integer("anomalies", "The number of anomalies."),
             integer("correlations", "The number of correlations."),
@@ -114,12 +114,12 @@ public final class LogAnalysisDescriptors {
             FIRST_MS,
             LAST_MS,
             string("example", "An excerpt of a record."));
-    private static final FieldSchema ANALYSIS_STEP_TYPE = type(
+    private static final FieldSchema TIMELINE_BUCKET_TYPE = type(
             "AnalysisStep",
             LogPatternDescriptors.START_MS,
             LogPatternDescriptors.WIDTH_MS,
             ENTRY_COUNT,
-            ANALYSIS_ERRORS);
+            ERROR_RECORD_COUNT);
     private static final FieldSchema ANALYSIS_RESULT_TYPE = type(
             "AnalysisResult",
             field("summary", ANALYSIS_SUMMARY_TYPE, "The record and finding counts."),
@@ -138,7 +138,7 @@ public final class LogAnalysisDescriptors {
                     LogFindingDescriptors.LOG_CORRELATION_TYPE,
                     "The 20 strongest correlations with a pattern of errors."),
             LogFindingDescriptors.BOTTLENECKS,
-            array("timeline", ANALYSIS_STEP_TYPE, "The non-empty time buckets."));
+            array("timeline", TIMELINE_BUCKET_TYPE, "The non-empty time buckets."));
     private static final FieldSchema ANALYSIS_TYPE = type(
             "Analysis",
             ID,
@@ -159,7 +159,7 @@ public final class LogAnalysisDescriptors {
             integer("anomalies", "The number of anomalies.").orNull(),
             number("score", "The quality score of the result.").orNull(),
             optional(field("result", ANALYSIS_RESULT_TYPE, "The analysis report.")));
-    private static final FieldSchema KEPT_ANALYSES_TYPE = type(
+    private static final FieldSchema STORAGE_USAGE_TYPE = type(
             "KeptAnalyses",
             ENTRY_COUNT,
             integer("count_max", "The maximum number of analyses per project."),
@@ -168,7 +168,7 @@ public final class LogAnalysisDescriptors {
     private static final FieldSchema ANALYSIS_PAGE_TYPE = type(
             "AnalysisPage",
             LogCommandFields.PAGE_POSITION,
-            field("kept", KEPT_ANALYSES_TYPE, "The project's storage usage, including soft-deleted analyses."));
+            field("kept", STORAGE_USAGE_TYPE, "The project's storage usage, including soft-deleted analyses."));
     private static final FieldSchema ANALYSIS_PERFORMANCE_TYPE = type(
             "AnalysisPerformance",
             integer("queued_ms", "The time spent queued or waiting for input."),
@@ -203,15 +203,15 @@ public final class LogAnalysisDescriptors {
             string("cursor", "Continue after the event with this cursor."));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
-    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
+    private static final CommandGroup PROJECT_COMMANDS = ExtensionDescriptorFactory.onProject(ALL);
 
-    public static final CommandSpec START_ANALYSIS = SCOPED.write(
-                    "logs.start_analysis", "Starts an analysis of a file, a room or all records.")
+    public static final CommandSpec START_ANALYSIS = PROJECT_COMMANDS
+            .write("logs.start_analysis", "Starts an analysis of a file, a room or all records.")
             .takes(optional(FILE, ROOM, NAME, REFRESH, WAIT, FROM, TO), LogFindingDescriptors.BODY_FILTERS)
             .returns(ANALYSIS_TYPE, flag("cached", "Whether this is an earlier analysis of the same records."))
-            .at(CommandRoute.post(PROJECT_PATH + "/analyses").status(202));
-    public static final CommandSpec LIST_ANALYSES = SCOPED.read(
-                    "logs.list_analyses", "Lists the analyses of a project, the newest first.")
+            .route(CommandRoute.post(PROJECT_PATH + "/analyses").withStatus(202));
+    public static final CommandSpec LIST_ANALYSES = PROJECT_COMMANDS
+            .read("logs.list_analyses", "Lists the analyses of a project, the newest first.")
             .takes(
                     optional(LogCommandFields.DELETED, COUNT),
                     filters(
@@ -234,19 +234,19 @@ public final class LogAnalysisDescriptors {
                     array("data", ANALYSIS_TYPE, "The analyses, without their results."),
                     ERROR,
                     field("metadata", ANALYSIS_PAGE_TYPE, "The position of this page."))
-            .at(CommandRoute.get(PROJECT_PATH + "/analyses"));
-    public static final CommandSpec GET_ANALYSIS = SCOPED.read(
-                    "logs.get_analysis", "Shows an analysis, with its result if it is completed.")
+            .route(CommandRoute.get(PROJECT_PATH + "/analyses"));
+    public static final CommandSpec GET_ANALYSIS = PROJECT_COMMANDS
+            .read("logs.get_analysis", "Shows an analysis, with its result if it is completed.")
             .takes(ID)
             .returns(ANALYSIS_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/analyses/{id}"));
-    public static final CommandSpec DELETE_ANALYSIS = SCOPED.configure(
-                    "logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
+            .route(CommandRoute.get(PROJECT_PATH + "/analyses/{id}"));
+    public static final CommandSpec DELETE_ANALYSIS = PROJECT_COMMANDS
+            .configure("logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
             .takes(ID, optional(LogCommandFields.HARD, CANCEL_ONLY))
             .returns(ID, STATUS, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/analyses/{id}"));
-    public static final CommandSpec COMPARE_ANALYSES = SCOPED.read(
-                    "logs.compare_analyses", "Shows what has changed since an earlier analysis.")
+            .route(CommandRoute.delete(PROJECT_PATH + "/analyses/{id}"));
+    public static final CommandSpec COMPARE_ANALYSES = PROJECT_COMMANDS
+            .read("logs.compare_analyses", "Shows what has changed since an earlier analysis.")
             .takes(ID, optional(EARLIER))
             .returns(
                     ID,
@@ -261,7 +261,7 @@ public final class LogAnalysisDescriptors {
                             DURATION_CHANGE_TYPE,
                             "Durations whose median or p95 has changed by a factor of 1.25."),
                     flag("partial", "Whether differences can be missing."))
-            .at(CommandRoute.get(PROJECT_PATH + "/analyses/{id}/comparison"));
+            .route(CommandRoute.get(PROJECT_PATH + "/analyses/{id}/comparison"));
     public static final CommandSpec ANALYSIS_METRICS = ALL.read(
                     "logs.analysis_metrics", "Shows the counts, the times and the quality of an analysis.")
             .takes(ID)
@@ -281,8 +281,8 @@ public final class LogAnalysisDescriptors {
                             "performance",
                             ANALYSIS_PERFORMANCE_TYPE,
                             "The queue time, run time and result size of the analysis."))
-            .at(CommandRoute.get("/api/v1/analyses/{id}/metrics"))
-            .at(CommandRoute.get("/api/v1/analyses/{id}/performance-metrics").superseded());
+            .route(CommandRoute.get("/api/v1/analyses/{id}/metrics"))
+            .route(CommandRoute.get("/api/v1/analyses/{id}/performance-metrics").superseded());
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
                     "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
             .returns(LogCommandFields.SHIPPER_RESPONSE)

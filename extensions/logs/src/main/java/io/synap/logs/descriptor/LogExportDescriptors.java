@@ -47,38 +47,38 @@ public final class LogExportDescriptors {
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup()
             .withDefaults(command -> command.with(CommandTrait.STREAMS, CommandTrait.WAITS)
-                    .unnamed()
+                    .notCallableByName()
                     .returns(FieldSchema.ofValue(
                             ANY, "The file. A response that breaks is an export that has failed.")));
 
     public static final CommandSpec EXPORT_ANALYSIS_HTML = ALL.read(
                     "logs.export_analysis_html", "Exports an analysis as HTML.")
             .takes(EXPORT_ID, optional(REDACT))
-            .at(get(PROJECT_PATH + "/analyses/{id}/export/html").produces("text/html"));
+            .route(get(PROJECT_PATH + "/analyses/{id}/export/html").produces("text/html"));
     public static final CommandSpec EXPORT_ANALYSIS_JSON = ALL.read(
                     "logs.export_analysis_json", "Exports an analysis as JSON.")
             .takes(EXPORT_ID, TABLE_OPTIONS)
-            .at(get(PROJECT_PATH + "/analyses/{id}/export/json"));
+            .route(get(PROJECT_PATH + "/analyses/{id}/export/json"));
     public static final CommandSpec EXPORT_ANALYSIS_JSONL = ALL.read(
                     "logs.export_analysis_jsonl", "Exports an analysis as JSON lines.")
             .takes(EXPORT_ID, TABLE_OPTIONS)
-            .at(get(PROJECT_PATH + "/analyses/{id}/export/jsonl").produces("application/x-ndjson"));
+            .route(get(PROJECT_PATH + "/analyses/{id}/export/jsonl").produces("application/x-ndjson"));
     public static final CommandSpec EXPORT_ANALYSIS_CSV = ALL.read(
                     "logs.export_analysis_csv", "Exports an analysis as CSV.")
             .takes(EXPORT_ID, TABLE_OPTIONS, optional(COLUMNS, DELIMITER, BOM, EXCEL))
-            .at(get(PROJECT_PATH + "/analyses/{id}/export/csv").produces("text/csv"));
+            .route(get(PROJECT_PATH + "/analyses/{id}/export/csv").produces("text/csv"));
     public static final CommandSpec EXPORT_RECORDS_JSON = ALL.read(
                     "logs.export_records_json", "Exports the records of a project as JSON.")
             .takes(optional(Q, REDACT), RECORD_SELECTION)
-            .at(get(PROJECT_PATH + "/export/json"));
+            .route(get(PROJECT_PATH + "/export/json"));
     public static final CommandSpec EXPORT_RECORDS_JSONL = ALL.read(
                     "logs.export_records_jsonl", "Exports the records of a project as JSON lines.")
             .takes(optional(Q, REDACT), RECORD_SELECTION)
-            .at(get(PROJECT_PATH + "/export/jsonl").produces("application/x-ndjson"));
+            .route(get(PROJECT_PATH + "/export/jsonl").produces("application/x-ndjson"));
     public static final CommandSpec EXPORT_RECORDS_CSV = ALL.read(
                     "logs.export_records_csv", "Exports the records of a project as CSV.")
             .takes(optional(Q, REDACT, COLUMNS, DELIMITER, BOM, EXCEL), RECORD_SELECTION)
-            .at(get(PROJECT_PATH + "/export/csv").produces("text/csv"));
+            .route(get(PROJECT_PATH + "/export/csv").produces("text/csv"));
 
     private LogExportDescriptors() {}
 }

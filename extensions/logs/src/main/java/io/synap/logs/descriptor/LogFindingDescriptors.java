@@ -47,7 +47,7 @@ public final class LogFindingDescriptors {
                     "source", "The log source; null if the records come from several.")
             .orNull();
     private static final Field RECORDS = integer("records", "The number of its records.");
-    public static final Field FINDING_LIMIT = integer("limit", "The maximum number of bottlenecks; 20 by default.")
+    public static final Field BOTTLENECK_LIMIT = integer("limit", "The maximum number of bottlenecks; 20 by default.")
             .range(1, 500);
     public static final Field SENSITIVITY = string("sensitivity", "The detection sensitivity; medium by default.")
             .oneOf("low", "medium", "high");
@@ -77,11 +77,11 @@ public final class LogFindingDescriptors {
                     "from",
                     anyOf(STRING, INTEGER),
                     "Only entries from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.")
-            .canonically("from_ms", Format.MILLIS_OR_TEXT, "Only entries from this time on.");
+            .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "Only entries from this time on.");
     public static final Field FINDING_TO = field("to", anyOf(STRING, INTEGER), "Only entries before this time.")
-            .canonically("to_ms", Format.MILLIS_OR_TEXT);
+            .withCanonicalName("to_ms", Format.MILLIS_OR_TEXT);
     private static final Field TOTAL = integer("total", "The number of results, with those beyond the limit.");
-    private static final Field FINDING_RECORDS = integer("records", "The number of records that were read.");
+    private static final Field SCANNED_RECORD_COUNT = integer("records", "The number of records that were read.");
     public static final Field PROJECTS =
             array("projects", STRING, "Up to 8 further projects. The caller must be allowed to read each.");
     public static final Field BY =
@@ -108,7 +108,7 @@ public final class LogFindingDescriptors {
     static final Field SERVICE = string("service", "The service; the file or source if the records name none.");
     static final Field ORIGIN =
             string("origin", "The innermost stack frame outside libraries.").orNull();
-    private static final FieldSchema CHANGE_TYPE = type(
+    private static final FieldSchema INCIDENT_CHANGE_TYPE = type(
             "IncidentChange",
             integer("incident", "The number of the incident; 1 is the largest."),
             integer("began_ms", "The start of the incident."),
@@ -153,7 +153,8 @@ public final class LogFindingDescriptors {
             FINDING_SOURCE,
             string("session", "The name of the session.").orNull(),
             array("related_pattern_ids", STRING, "Up to 100 further patterns with the same anomaly at the same time."),
-            optional(field("change", anyOf(CHANGE_TYPE, JsonType.NULL), "The incident details of the finding.")));
+            optional(field(
+                    "change", anyOf(INCIDENT_CHANGE_TYPE, JsonType.NULL), "The incident details of the finding.")));
     static final FieldSchema PERCENTILES = FieldSchema.of(
             number("p50_ms", "A percentile, within 1 %."),
             number("p95_ms", "A percentile, within 1 %."),
@@ -196,18 +197,18 @@ public final class LogFindingDescriptors {
             EXPLANATION);
 
     /** One side of a correlated pair. */
-    private static final FieldSchema CORRELATION_PARTY_TYPE =
+    private static final FieldSchema CORRELATION_SIDE_TYPE =
             type("CorrelationParty", PROJECT, FINDING_SOURCE, PATTERN_ID, FINDING_TEMPLATE, FINDING_LEVEL, RECORDS);
 
     static final FieldSchema LOG_CORRELATION_TYPE = type(
             "LogCorrelation",
             field(
                     "first",
-                    CORRELATION_PARTY_TYPE,
+                    CORRELATION_SIDE_TYPE,
                     "One side of the pair. Records of the second side follow those of the first."),
             field(
                     "second",
-                    CORRELATION_PARTY_TYPE,
+                    CORRELATION_SIDE_TYPE,
                     "One side of the pair. Records of the second side follow those of the first."),
             integer("support", "How many episodes of the first were followed by the second."),
             integer("episodes", "The number of bursts of the first side, separated by gaps longer than within_ms."),
@@ -253,7 +254,7 @@ public final class LogFindingDescriptors {
     private static final FieldSchema CORRELATION_RESULT = FieldSchema.of(
             array("correlations", LOG_CORRELATION_TYPE, "The pairs, the strongest first."),
             TOTAL,
-            FINDING_RECORDS,
+            SCANNED_RECORD_COUNT,
             integer("compared", "The number of patterns, sources or projects that were compared."),
             COMPLETENESS);
 
@@ -261,7 +262,7 @@ public final class LogFindingDescriptors {
 
     public static final CommandSpec BOTTLENECKS_COMMAND = ALL.read(
                     "logs.bottlenecks", "Shows the durations in records, the greatest total first.")
-            .takes(optional(FINDING_LIMIT), LogCommandFields.RECORD_SELECTION)
+            .takes(optional(BOTTLENECK_LIMIT), LogCommandFields.RECORD_SELECTION)
             .returns(
                     BOTTLENECKS,
                     integer("series", "The number of series before the limit is applied."),
@@ -269,7 +270,7 @@ public final class LogFindingDescriptors {
                             "omitted_durations",
                             "Durations that were not counted, because there were more than 500 series."),
                     flag("timed_out", "Whether the reading has stopped after 10 seconds."))
-            .at(CommandRoute.get(PROJECT_PATH + "/bottlenecks"));
+            .route(CommandRoute.get(PROJECT_PATH + "/bottlenecks"));
     public static final CommandSpec FIND_ANOMALIES = ALL.read(
                     "logs.find_anomalies", "Detects anomalies in the records of a project.")
             .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
@@ -280,15 +281,15 @@ public final class LogFindingDescriptors {
                             "The findings: those of incidents, the probable cause first; then errors; then by score."),
                     TOTAL,
                     map("kinds", INTEGER, "The number of findings of each kind."),
-                    FINDING_RECORDS,
+                    SCANNED_RECORD_COUNT,
                     integer("window_ms", "The length of the windows in which counts were compared."),
                     COMPLETENESS)
-            .at(CommandRoute.post(PROJECT_PATH + "/anomalies"));
+            .route(CommandRoute.post(PROJECT_PATH + "/anomalies"));
     public static final CommandSpec FIND_CORRELATIONS = ALL.read(
                     "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
             .takes(CORRELATION_OPTIONS, SCAN_OPTIONS)
             .returns(CORRELATION_RESULT)
-            .at(CommandRoute.post(PROJECT_PATH + "/correlations"));
+            .route(CommandRoute.post(PROJECT_PATH + "/correlations"));
     public static final CommandSpec FIND_ERROR_CORRELATIONS = ALL.read(
                     "logs.find_error_correlations", "Finds what comes before and after errors.")
             .takes(
@@ -297,7 +298,7 @@ public final class LogFindingDescriptors {
                     filters(FINDING_FROM, FINDING_TO, LogCommandFields.ID),
                     LogCommandFields.RECORD_FILTERS)
             .returns(CORRELATION_RESULT)
-            .at(CommandRoute.get(PROJECT_PATH + "/error-correlations"));
+            .route(CommandRoute.get(PROJECT_PATH + "/error-correlations"));
     public static final CommandSpec MULTI_LOG = ALL.read(
                     "logs.multi_log", "Puts several files or sources on one timeline, and compares their clocks.")
             .takes(optional(PROJECTS, REFERENCE, APPLY_SKEW, SKEW_MAX_MS, ID_ATTRIBUTE, BUCKETS), SCAN_OPTIONS)
@@ -311,7 +312,7 @@ public final class LogFindingDescriptors {
                             TIMELINE_ENTRY_TYPE,
                             "Errors, warnings and rare messages from all sources, in chronological order."),
                     COMPLETENESS)
-            .at(CommandRoute.post(PROJECT_PATH + "/multi-log"));
+            .route(CommandRoute.post(PROJECT_PATH + "/multi-log"));
 
     private LogFindingDescriptors() {}
 }

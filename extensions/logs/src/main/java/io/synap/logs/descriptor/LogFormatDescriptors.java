@@ -58,22 +58,22 @@ public final class LogFormatDescriptors {
                     "logs.set_format", "Adds or replaces a log format of a project. It applies to later lines.")
             .takes(NAME, optional(DEFINITION))
             .returns(FORMAT_TYPE)
-            .at(CommandRoute.put(PROJECT_PATH + "/formats/{name}"));
+            .route(CommandRoute.put(PROJECT_PATH + "/formats/{name}"));
 
     public static final CommandSpec LIST_FORMATS = ALL.read("logs.list_formats", "Lists the log formats of a project.")
             .returns(array("data", FORMAT_TYPE, "The formats, in the order in which they are tried."))
-            .at(CommandRoute.get(PROJECT_PATH + "/formats").listing("data"));
+            .route(CommandRoute.get(PROJECT_PATH + "/formats").paginating("data"));
 
     public static final CommandSpec GET_FORMAT = ALL.read("logs.get_format", "Shows a log format of a project.")
             .takes(NAME)
             .returns(FORMAT_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/formats/{name}"));
+            .route(CommandRoute.get(PROJECT_PATH + "/formats/{name}"));
 
     public static final CommandSpec DELETE_FORMAT = ALL.configure(
                     "logs.delete_format", "Deletes a log format of a project. Its records stay.")
             .takes(NAME)
             .returns(NAME, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/formats/{name}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/formats/{name}"));
 
     public static final CommandSpec PREVIEW_FORMAT = ALL.read(
                     "logs.preview_format",
@@ -84,7 +84,7 @@ public final class LogFormatDescriptors {
                     LogCommandFields.FORMATS,
                     integer("without_time", "The number of entries in which no time was found."),
                     flag("truncated", "Whether the sample has further lines."))
-            .at(CommandRoute.post(PROJECT_PATH + "/format-preview"));
+            .route(CommandRoute.post(PROJECT_PATH + "/format-preview"));
 
     private LogFormatDescriptors() {}
 }

@@ -30,7 +30,7 @@ public final class LogIngestDescriptors {
             LogCommandFields.ERRORS);
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
     private static final CommandGroup SHIPPER =
-            ALL.withDefaults(command -> command.unnamed().returns(LogCommandFields.SHIPPER_RESPONSE));
+            ALL.withDefaults(command -> command.notCallableByName().returns(LogCommandFields.SHIPPER_RESPONSE));
     private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec INGEST = SCOPED.write("logs.ingest", "Adds lines to a project.")
@@ -38,10 +38,10 @@ public final class LogIngestDescriptors {
             .returns(LINE_COUNTS);
     public static final CommandSpec PUSH = SCOPED.write(
                     "logs.push", "Adds the lines of a body to a project: text, NDJSON or JSON.")
-            .unnamed()
+            .notCallableByName()
             .takes(optional(SOURCE))
             .returns(LINE_COUNTS)
-            .at(CommandRoute.post(PROJECT_PATH + "/logs").body(CommandRoute.Body.BYTES));
+            .route(CommandRoute.post(PROJECT_PATH + "/logs").withBody(CommandRoute.Body.BYTES));
     public static final CommandSpec LOKI = inBothScopes(
             SHIPPER.write("logs.loki", "Adds lines to a project, with Loki's push.")
                     .takes(optional(PROJECT, SOURCE)),
@@ -59,22 +59,22 @@ public final class LogIngestDescriptors {
     public static final CommandSpec BULK = SHIPPER.write(
                     "logs.bulk", "Adds lines to a project, with Elasticsearch's bulk API.")
             .takes(optional(PROJECT, SOURCE, INDEX))
-            .at(shipperRoute("/_bulk"))
-            .at(shipperRoute(PROJECT_PATH + "/_bulk"))
-            .at(shipperRoute(PROJECT_PATH + "/{index}/_bulk"))
-            .at(shipperRoute(PROJECT_PATH + "/elasticsearch/_bulk"))
-            .at(shipperRoute(PROJECT_PATH + "/elasticsearch/{index}/_bulk"));
+            .route(shipperRoute("/_bulk"))
+            .route(shipperRoute(PROJECT_PATH + "/_bulk"))
+            .route(shipperRoute(PROJECT_PATH + "/{index}/_bulk"))
+            .route(shipperRoute(PROJECT_PATH + "/elasticsearch/_bulk"))
+            .route(shipperRoute(PROJECT_PATH + "/elasticsearch/{index}/_bulk"));
     public static final CommandSpec BULK_INFO = SHIPPER.write(
                     "logs.bulk_info", "Handles the checks of Elasticsearch's clients.")
             .takes(ExtensionDescriptorFactory.ANY_PARAMETERS, optional(PROJECT))
-            .at(infoRoute("/_cat/health"))
-            .at(infoRoute(PROJECT_PATH + "/_cat/health"))
-            .at(infoRoute("/_cluster/health"))
-            .at(infoRoute(PROJECT_PATH + "/_cluster/health"))
-            .at(infoRoute(PROJECT_PATH + "/elasticsearch"))
-            .at(infoRoute(PROJECT_PATH + "/elasticsearch/"))
-            .at(infoRoute(PROJECT_PATH + "/elasticsearch/_cluster/health"))
-            .at(infoRoute(PROJECT_PATH + "/elasticsearch/_license"));
+            .route(infoRoute("/_cat/health"))
+            .route(infoRoute(PROJECT_PATH + "/_cat/health"))
+            .route(infoRoute("/_cluster/health"))
+            .route(infoRoute(PROJECT_PATH + "/_cluster/health"))
+            .route(infoRoute(PROJECT_PATH + "/elasticsearch"))
+            .route(infoRoute(PROJECT_PATH + "/elasticsearch/"))
+            .route(infoRoute(PROJECT_PATH + "/elasticsearch/_cluster/health"))
+            .route(infoRoute(PROJECT_PATH + "/elasticsearch/_license"));
 
     private LogIngestDescriptors() {}
 

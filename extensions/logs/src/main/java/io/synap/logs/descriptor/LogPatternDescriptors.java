@@ -55,7 +55,7 @@ public final class LogPatternDescriptors {
                             + " merge is undone.")
             .atLeast(1);
 
-    private static final FieldSchema EDITS = FieldSchema.of(
+    private static final FieldSchema USER_EDIT_FIELDS = FieldSchema.of(
             IGNORED,
             flag("merged", "Whether a user has merged it."),
             integer("split_variable", "The variable at which it is split.").orNull(),
@@ -69,19 +69,19 @@ public final class LogPatternDescriptors {
             SUMMARY_CATEGORY,
             string("class_severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical"),
             CONFIDENCE);
-    private static final FieldSchema PATTERN_HEADER = FieldSchema.of(
+    private static final FieldSchema COMMON_PATTERN_FIELDS = FieldSchema.of(
             ID,
             TEMPLATE,
             string("name", "The name that a user has given it.").orNull(),
             OCCURRENCES,
             PATTERN_SEVERITY,
             LEVELS,
-            EDITS);
+            USER_EDIT_FIELDS);
     private static final FieldSchema PATTERN_BUCKET_TYPE = type("PatternBucket", START_MS, WIDTH_MS, ENTRY_COUNT);
     private static final FieldSchema PATTERN_EXAMPLE_TYPE =
             type("PatternExample", LogCommandFields.TIME_MS, string("text", "The entry as it was received."));
     static final FieldSchema VALUE_COUNT_TYPE = type("ValueCount", string("value", "The value."), ENTRY_COUNT);
-    private static final FieldSchema VALUE_NUMBERS_TYPE = type(
+    private static final FieldSchema NUMERIC_STATISTICS_TYPE = type(
             "ValueNumbers",
             ENTRY_COUNT,
             string("unit", "The unit: ms, bytes, % or empty."),
@@ -98,7 +98,7 @@ public final class LogPatternDescriptors {
             DISTINCT,
             flag("exact", "Whether distinct and top are exact."),
             array("top", VALUE_COUNT_TYPE, "The most frequent values."),
-            optional(field("numbers", anyOf(VALUE_NUMBERS_TYPE, NULL), "Present if most values are numbers.")));
+            optional(field("numbers", anyOf(NUMERIC_STATISTICS_TYPE, NULL), "Present if most values are numbers.")));
     private static final Field VARIABLES =
             array("variables", PATTERN_VARIABLE_TYPE, "The values of its first 16 variables.");
     private static final FieldSchema PATTERN_PART_TYPE = type("PatternPart", ID, TEMPLATE, ENTRY_COUNT, VARIABLES);
@@ -108,7 +108,7 @@ public final class LogPatternDescriptors {
             "The evidence for the classification, the strongest first.");
     private static final FieldSchema PATTERN_TYPE = type(
             "Pattern",
-            PATTERN_HEADER,
+            COMMON_PATTERN_FIELDS,
             array("timeline", PATTERN_BUCKET_TYPE, "The pattern's entry count per time bucket."),
             array("examples", PATTERN_EXAMPLE_TYPE, "Its first entry, and two later ones."),
             VARIABLES,
@@ -129,7 +129,8 @@ public final class LogPatternDescriptors {
             integer("meaning_rank", "Its rank by similarity; null if it is not among the first 200.")
                     .orNull(),
             number("similarity", "The embedding similarity to the question: at most 1, and 0 for unrelated texts."));
-    private static final FieldSchema PATTERN_SUMMARY_TYPE = type("PatternSummary", PATTERN_HEADER, CLASSIFICATION);
+    private static final FieldSchema PATTERN_SUMMARY_TYPE =
+            type("PatternSummary", COMMON_PATTERN_FIELDS, CLASSIFICATION);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
@@ -144,7 +145,7 @@ public final class LogPatternDescriptors {
                             "patterns_without_vector",
                             "The number of patterns without an embedding, which only keyword search can find."),
                     flag("timed_out", "Whether the search has reached its time limit before the last pattern."))
-            .at(CommandRoute.get(PROJECT_PATH + "/pattern-search"));
+            .route(CommandRoute.get(PROJECT_PATH + "/pattern-search"));
     public static final CommandSpec LIST_PATTERNS = ALL.read(
                     "logs.list_patterns", "Lists the patterns of a project, the most frequent first.")
             .takes(
@@ -158,41 +159,41 @@ public final class LogPatternDescriptors {
                                     "severity",
                                     "The most severe level; or low, medium, high or critical for the classified"
                                             + " severity."),
-                            EDITS,
+                            USER_EDIT_FIELDS,
                             CLASSIFICATION),
                     LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
-            .at(CommandRoute.get(PROJECT_PATH + "/patterns"));
+            .route(CommandRoute.get(PROJECT_PATH + "/patterns"));
     public static final CommandSpec GET_PATTERN = ALL.read(
                     "logs.get_pattern", "Shows a pattern with its timeline, examples and variables.")
             .takes(ID)
             .returns(PATTERN_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/patterns/{id}"));
+            .route(CommandRoute.get(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec UPDATE_PATTERN = ALL.configure(
                     "logs.update_pattern", "Names a pattern, or hides it from lists.")
             .takes(ID, optional(LogCommandFields.NAME, IGNORED))
             .returns(APPLIED, optional(PATTERN_TYPE))
-            .at(CommandRoute.patch(PROJECT_PATH + "/patterns/{id}"));
+            .route(CommandRoute.patch(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec MERGE_PATTERNS = ALL.configure(
                     "logs.merge_patterns", "Merges several patterns into one, with the id of the first.")
             .takes(IDS)
             .returns(APPLIED, optional(PATTERN_TYPE))
-            .at(CommandRoute.post(PROJECT_PATH + "/patterns/merge"));
+            .route(CommandRoute.post(PROJECT_PATH + "/patterns/merge"));
     public static final CommandSpec SPLIT_PATTERN = ALL.configure(
                     "logs.split_pattern",
                     "Splits a pattern by the values of a variable. Without a variable, it undoes a merge.")
             .takes(ID, optional(VARIABLE))
             .returns(APPLIED, optional(PATTERN_TYPE))
-            .at(CommandRoute.post(PROJECT_PATH + "/patterns/{id}/split"));
+            .route(CommandRoute.post(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec UNDO_SPLIT = ALL.configure(
                     "logs.undo_split", "Undoes the split of a pattern by a variable.")
             .takes(ID)
             .returns(APPLIED, optional(PATTERN_TYPE))
-            .at(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/split"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec REMINE = ALL.configure(
                     "logs.remine", "Finds and counts the patterns again, from the retained records.")
             .returns(APPLIED)
-            .at(CommandRoute.post(PROJECT_PATH + "/patterns/remine"));
+            .route(CommandRoute.post(PROJECT_PATH + "/patterns/remine"));
 
     private LogPatternDescriptors() {}
 }

@@ -85,7 +85,7 @@ public final class LogProjectDescriptors {
     public static final CommandSpec CREATE_PROJECT = ALL.configure("logs.create_project", "Creates a project of logs.")
             .takes(optional(ID), optional(SETTINGS))
             .returns(PROJECT_TYPE)
-            .at(CommandRoute.post("/api/v1/projects").status(201));
+            .route(CommandRoute.post("/api/v1/projects").withStatus(201));
     public static final CommandSpec LIST_PROJECTS = ALL.read(
                     "logs.list_projects", "Lists the projects that the caller may read.")
             .takes(
@@ -93,24 +93,24 @@ public final class LogProjectDescriptors {
                     filters(PROJECT_TYPE),
                     LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(PROJECT_TYPE, "The projects."))
-            .at(CommandRoute.get("/api/v1/projects"));
+            .route(CommandRoute.get("/api/v1/projects"));
     public static final CommandSpec GET_PROJECT = SCOPED.read("logs.get_project", "Shows a project.")
             .returns(PROJECT_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH));
+            .route(CommandRoute.get(PROJECT_PATH));
     public static final CommandSpec UPDATE_PROJECT = SCOPED.configure(
                     "logs.update_project", "Updates the given settings of a project.")
             .takes(optional(SETTINGS))
             .returns(PROJECT_TYPE)
-            .at(CommandRoute.put(PROJECT_PATH));
+            .route(CommandRoute.put(PROJECT_PATH));
     public static final CommandSpec DELETE_PROJECT = SCOPED.configure(
                     "logs.delete_project", "Soft-deletes a project, or permanently removes it with all its logs.")
             .takes(optional(LogCommandFields.HARD))
             .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .at(CommandRoute.delete(PROJECT_PATH));
+            .route(CommandRoute.delete(PROJECT_PATH));
     public static final CommandSpec RESTORE_PROJECT = SCOPED.configure(
                     "logs.restore_project", "Restores a project that was soft-deleted.")
             .returns(PROJECT_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/restore"));
+            .route(CommandRoute.post(PROJECT_PATH + "/restore"));
     public static final CommandSpec STATS = SCOPED.read(
                     "logs.stats", "Shows the counts, the backlog and the sources of a project.")
             .returns(
@@ -124,7 +124,7 @@ public final class LogProjectDescriptors {
                     RECORDS,
                     integer("source_count", "The number of sources and files."),
                     array("sources", SOURCE_COUNTS_TYPE, "The 1,000 sources and files that were active last."))
-            .at(CommandRoute.get(PROJECT_PATH + "/streaming/stats"));
+            .route(CommandRoute.get(PROJECT_PATH + "/streaming/stats"));
 
     private LogProjectDescriptors() {}
 }

@@ -55,7 +55,7 @@ public final class LogSearchDescriptors {
                     "patterns", "The maximum number of patterns that a semantic search selects; 5 by default.")
             .range(1, 16);
     public static final Field LAST_MS = integer("last_ms", "Only entries of the last N milliseconds, instead of from.");
-    private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
+    private static final Field COUNT_TOTAL_FLAG = flag("count", "Count all records that match, for total.");
     public static final Field STEP_MS =
             integer("step_ms", "The width of a histogram bucket; by default chosen to give at most 100 buckets.");
     public static final Field BY = string("by", "The field by whose values the records are grouped; level by default.");
@@ -65,7 +65,7 @@ public final class LogSearchDescriptors {
     private static final Field TOTAL = integer("total", "The number of records.");
     public static final Field FIELD =
             string("field", "source, level, logger, thread, trace_id, span_id, pattern_id, format or attributes.NAME.");
-    public static final Field SEARCH_LIMIT =
+    public static final Field TOP_VALUES_LIMIT =
             integer("limit", "The maximum number of values; 10 by default.").range(1, 1000);
 
     private static final FieldSchema SAVED_SEARCH_TYPE =
@@ -125,14 +125,14 @@ public final class LogSearchDescriptors {
             .withFilters();
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
-    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
+    private static final CommandGroup PROJECT_COMMANDS = ExtensionDescriptorFactory.onProject(ALL);
 
-    public static final CommandSpec LIST_RECORDS = SCOPED.read(
-                    "logs.list_records", "Lists the records of a project, the newest first.")
+    public static final CommandSpec LIST_RECORDS = PROJECT_COMMANDS
+            .read("logs.list_records", "Lists the records of a project, the newest first.")
             .takes(optional(LogCommandFields.COUNT), RECORD_SELECTION, PAGING)
             .returns(DATA, ERROR, LogCommandFields.METADATA)
-            .at(CommandRoute.get(PROJECT_PATH + "/logs"))
-            .at(CommandRoute.get(PROJECT_PATH + "/streaming/logs").superseded());
+            .route(CommandRoute.get(PROJECT_PATH + "/logs"))
+            .route(CommandRoute.get(PROJECT_PATH + "/streaming/logs").superseded());
     public static final CommandSpec LIST_ALL_RECORDS = ALL.read(
                     "logs.list_all_records", "Lists the records of all projects that the caller may read.")
             .takes(
@@ -141,14 +141,18 @@ public final class LogSearchDescriptors {
                     LogCommandFields.RECORD_FILTERS,
                     PAGING)
             .returns(DATA, ERROR, LogCommandFields.METADATA)
-            .at(CommandRoute.get("/api/v1/logs"));
-    public static final CommandSpec SEARCH_COMMAND = SCOPED.read(
-                    "logs.search", "Finds records by time, fields, words or meaning, the newest first.")
-            .takes(SEARCH_TERMS, optional(SEARCH_COUNT, ExtensionCommandFields.ROW_CURSORS), RECORD_SELECTION, PAGING)
+            .route(CommandRoute.get("/api/v1/logs"));
+    public static final CommandSpec SEARCH_COMMAND = PROJECT_COMMANDS
+            .read("logs.search", "Finds records by time, fields, words or meaning, the newest first.")
+            .takes(
+                    SEARCH_TERMS,
+                    optional(COUNT_TOTAL_FLAG, ExtensionCommandFields.ROW_CURSORS),
+                    RECORD_SELECTION,
+                    PAGING)
             .returns(DATA, ERROR, SEARCH_METADATA)
-            .at(CommandRoute.get(PROJECT_PATH + "/search"));
-    public static final CommandSpec HISTOGRAM = SCOPED.read(
-                    "logs.histogram", "Returns a histogram of the matching records over time.")
+            .route(CommandRoute.get(PROJECT_PATH + "/search"));
+    public static final CommandSpec HISTOGRAM = PROJECT_COMMANDS
+            .read("logs.histogram", "Returns a histogram of the matching records over time.")
             .takes(SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION)
             .returns(
                     BY,
@@ -157,10 +161,10 @@ public final class LogSearchDescriptors {
                     array("groups", LogPatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     array("buckets", HISTOGRAM_BUCKET_TYPE, "The time buckets, including empty ones."),
                     SEARCH_STATUS)
-            .at(CommandRoute.get(PROJECT_PATH + "/search/histogram"));
-    public static final CommandSpec TOP_VALUES = SCOPED.read(
-                    "logs.top_values", "Finds the most frequent values of a field among the records of a search.")
-            .takes(SEARCH_TERMS, FIELD, optional(SEARCH_LIMIT), RECORD_SELECTION)
+            .route(CommandRoute.get(PROJECT_PATH + "/search/histogram"));
+    public static final CommandSpec TOP_VALUES = PROJECT_COMMANDS
+            .read("logs.top_values", "Finds the most frequent values of a field among the records of a search.")
+            .takes(SEARCH_TERMS, FIELD, optional(TOP_VALUES_LIMIT), RECORD_SELECTION)
             .returns(
                     FIELD,
                     TOTAL,
@@ -168,9 +172,9 @@ public final class LogSearchDescriptors {
                     LogPatternDescriptors.DISTINCT,
                     array("values", LogPatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     SEARCH_STATUS)
-            .at(CommandRoute.get(PROJECT_PATH + "/search/values"));
-    public static final CommandSpec INDEX_STATUS = SCOPED.read(
-                    "logs.index_status", "Shows the state and lag of this node's search index for a project.")
+            .route(CommandRoute.get(PROJECT_PATH + "/search/values"));
+    public static final CommandSpec INDEX_STATUS = PROJECT_COMMANDS
+            .read("logs.index_status", "Shows the state and lag of this node's search index for a project.")
             .returns(
                     INDEX_LAG_TYPE,
                     integer("records", "The records of the project that a search can find."),
@@ -178,37 +182,42 @@ public final class LogSearchDescriptors {
                     optional(
                             integer("rebuilt_ms", "When the last rebuild since the start of the server began."),
                             string("rebuilt_reason", "The reason for the last rebuild.")))
-            .at(CommandRoute.get(PROJECT_PATH + "/search/index"));
-    public static final CommandSpec CREATE_SEARCH = SCOPED.configure("logs.create_search", "Saves a search.")
+            .route(CommandRoute.get(PROJECT_PATH + "/search/index"));
+    public static final CommandSpec CREATE_SEARCH = PROJECT_COMMANDS
+            .configure("logs.create_search", "Saves a search.")
             .takes(ID, optional(NAME, DESCRIPTION), QUERY)
             .returns(SAVED_SEARCH_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/saved-searches").status(201));
-    public static final CommandSpec LIST_SEARCHES = SCOPED.read(
-                    "logs.list_searches", "Lists the saved searches of a project.")
+            .route(CommandRoute.post(PROJECT_PATH + "/saved-searches").withStatus(201));
+    public static final CommandSpec LIST_SEARCHES = PROJECT_COMMANDS
+            .read("logs.list_searches", "Lists the saved searches of a project.")
             .takes(
                     filters(ID, NAME, LogProjectDescriptors.DESCRIPTION, LogCommandFields.CREATED_MS, UPDATED_MS),
                     LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(SAVED_SEARCH_TYPE, "The saved searches."))
-            .at(CommandRoute.get(PROJECT_PATH + "/saved-searches"));
-    public static final CommandSpec GET_SEARCH = SCOPED.read("logs.get_search", "Shows a saved search.")
+            .route(CommandRoute.get(PROJECT_PATH + "/saved-searches"));
+    public static final CommandSpec GET_SEARCH = PROJECT_COMMANDS
+            .read("logs.get_search", "Shows a saved search.")
             .takes(ID)
             .returns(SAVED_SEARCH_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}"));
-    public static final CommandSpec UPDATE_SEARCH = SCOPED.configure("logs.update_search", "Changes a saved search.")
+            .route(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}"));
+    public static final CommandSpec UPDATE_SEARCH = PROJECT_COMMANDS
+            .configure("logs.update_search", "Changes a saved search.")
             .takes(ID, optional(NAME, DESCRIPTION, QUERY))
             .returns(SAVED_SEARCH_TYPE)
-            .at(CommandRoute.put(PROJECT_PATH + "/saved-searches/{id}"));
-    public static final CommandSpec DELETE_SEARCH = SCOPED.configure("logs.delete_search", "Deletes a saved search.")
+            .route(CommandRoute.put(PROJECT_PATH + "/saved-searches/{id}"));
+    public static final CommandSpec DELETE_SEARCH = PROJECT_COMMANDS
+            .configure("logs.delete_search", "Deletes a saved search.")
             .takes(ID)
             .returns(ID, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/saved-searches/{id}"));
-    public static final CommandSpec RUN_SEARCH = SCOPED.read("logs.run_search", "Runs a saved search.")
+            .route(CommandRoute.delete(PROJECT_PATH + "/saved-searches/{id}"));
+    public static final CommandSpec RUN_SEARCH = PROJECT_COMMANDS
+            .read("logs.run_search", "Runs a saved search.")
             .takes(
                     ID,
                     filters(FROM, TO),
-                    optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, ExtensionCommandFields.CURSOR))
+                    optional(LAST_MS, COUNT_TOTAL_FLAG, ORDER, LIMIT, OFFSET, ExtensionCommandFields.CURSOR))
             .returns(DATA, ERROR, SEARCH_METADATA)
-            .at(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}/run"));
+            .route(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}/run"));
     public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
             .pathVariables(PROJECT)
             .returns(LogCommandFields.SHIPPER_RESPONSE)

@@ -64,7 +64,7 @@ public final class LogSourceDescriptors {
                     "logs.create_source", "Creates a source of a project, and starts it.")
             .takes(TYPE, optional(ID, NAME), TYPE_SETTINGS)
             .returns(LOG_SOURCE_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources").status(201));
+            .route(CommandRoute.post(PROJECT_PATH + "/streaming/sources").withStatus(201));
     public static final CommandSpec LIST_SOURCES = ALL.read("logs.list_sources", "Lists the sources of a project.")
             .takes(
                     optional(LogCommandFields.DELETED),
@@ -82,26 +82,26 @@ public final class LogSourceDescriptors {
                             LogCommandFields.DELETED_MS),
                     LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(LOG_SOURCE_TYPE, "The sources."))
-            .at(CommandRoute.get(PROJECT_PATH + "/streaming/sources"));
+            .route(CommandRoute.get(PROJECT_PATH + "/streaming/sources"));
     public static final CommandSpec GET_SOURCE = ALL.read(
                     "logs.get_source", "Shows a source with its state and its counts.")
             .takes(ID)
             .returns(LOG_SOURCE_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/streaming/sources/{id}"));
+            .route(CommandRoute.get(PROJECT_PATH + "/streaming/sources/{id}"));
     public static final CommandSpec STOP_SOURCE = ALL.configure("logs.stop_source", "Stops a source.")
             .takes(ID)
             .returns(LOG_SOURCE_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
+            .route(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
     public static final CommandSpec START_SOURCE = ALL.configure(
                     "logs.start_source", "Starts a source that is stopped, failing or soft-deleted.")
             .takes(ID)
             .returns(LOG_SOURCE_TYPE)
-            .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/start"));
+            .route(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/start"));
     public static final CommandSpec DELETE_SOURCE = ALL.configure(
                     "logs.delete_source", "Stops and deletes a source; its records stay.")
             .takes(ID, optional(LogCommandFields.HARD))
             .returns(LOG_SOURCE_TYPE)
-            .at(CommandRoute.delete(PROJECT_PATH + "/streaming/sources/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/streaming/sources/{id}"));
 
     private LogSourceDescriptors() {}
 }

@@ -95,7 +95,7 @@ public final class LokiDescriptors {
     private static CommandSpec getCommand(String name, String path, String summary) {
         return withProjectAndGlobalRoutes(
                 ALL.read(name, summary + ", as Loki does.")
-                        .unnamed()
+                        .notCallableByName()
                         .takes(optional(PROJECT), ExtensionDescriptorFactory.ANY_PARAMETERS)
                         .pathVariables(ExtensionCommandFields.PROJECT)
                         .returns(FieldSchema.ofValue(
@@ -105,12 +105,12 @@ public final class LokiDescriptors {
 
     private static CommandSpec getAndPostCommand(String name, String path, String summary) {
         return withProjectAndGlobalRoutes(
-                getCommand(name, path, summary), CommandRoute.post(ROOT + path).body(CommandRoute.Body.BYTES));
+                getCommand(name, path, summary), CommandRoute.post(ROOT + path).withBody(CommandRoute.Body.BYTES));
     }
 
     /** Registers the route both under the project's path and at Loki's own path. */
     private static CommandSpec withProjectAndGlobalRoutes(CommandSpec command, CommandRoute route) {
         CommandRoute global = route.produces("application/json", "text/plain").superseded();
-        return command.at(global.at(PROJECT_PATH + route.template())).at(global);
+        return command.route(global.withPath(PROJECT_PATH + route.template())).route(global);
     }
 }

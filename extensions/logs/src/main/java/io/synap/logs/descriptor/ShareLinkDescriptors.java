@@ -72,27 +72,27 @@ public final class ShareLinkDescriptors {
                             "url",
                             "The link. No other response has it. A call by name gets only its path, unless"
                                     + " http.public_url is set."))
-            .at(CommandRoute.post(PROJECT_PATH + "/share").status(201));
+            .route(CommandRoute.post(PROJECT_PATH + "/share").withStatus(201));
     public static final CommandSpec LIST_SHARES = SCOPED.read(
                     "logs.list_shares", "Lists the share links of a project, the newest first.")
             .takes(filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(SHARE_LINK_TYPE, "The links."))
-            .at(CommandRoute.get(PROJECT_PATH + "/share"));
+            .route(CommandRoute.get(PROJECT_PATH + "/share"));
     public static final CommandSpec REVOKE_SHARE = SCOPED.configure("logs.revoke_share", "Revokes a share link.")
             .takes(ID)
             .returns(SHARE_LINK_TYPE)
-            .at(CommandRoute.delete(PROJECT_PATH + "/share/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/share/{id}"));
     public static final CommandSpec OPEN_SHARE = ALL.write("logs.open_share", "Shows the report of a share link.")
             .flagged(RedisCommandFlag.NO_AUTH)
             .with(SECRETS)
-            .unnamed()
+            .notCallableByName()
             .takes(TOKEN, optional(FORMAT))
             .returns(FieldSchema.ofValue(ANY, "The report, or a page that asks before it shows the report."))
-            .at(CommandRoute.get("/shared/{token}")
+            .route(CommandRoute.get("/shared/{token}")
                     .produces("text/html", "application/json")
                     .allowCrossSite())
-            .at(CommandRoute.post("/shared/{token}")
-                    .body(CommandRoute.Body.BYTES)
+            .route(CommandRoute.post("/shared/{token}")
+                    .withBody(CommandRoute.Body.BYTES)
                     .produces("text/html", "application/json")
                     .allowCrossSite());
 

@@ -81,30 +81,30 @@ public final class TicketDescriptors {
                     optional(
                             string("link", "The address of the analysis in the console."),
                             string("advice", "What to do if the project has no analysis.")))
-            .at(CommandRoute.get(PROJECT_PATH + "/mcp/context"));
+            .route(CommandRoute.get(PROJECT_PATH + "/mcp/context"));
     public static final CommandSpec CREATE_TICKET = ALL.write(
                     "logs.create_ticket", "Creates a ticket, with a copy of its evidence.")
             .takes(optional(ID), TITLE, optional(DESCRIPTION, SEVERITY, ANALYSIS, PATTERNS))
             .returns(TICKET_TYPE, flag("created", "False if the same request has created it before."))
-            .at(CommandRoute.post(PROJECT_PATH + "/mcp/tickets").status(201));
+            .route(CommandRoute.post(PROJECT_PATH + "/mcp/tickets").withStatus(201));
     public static final CommandSpec LIST_TICKETS = ALL.read(
                     "logs.list_tickets", "Lists the tickets of a project, the newest first.")
             .takes(optional(ExtensionCommandFields.ROW_CURSORS), filters(TICKET_HEADER), LogCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(TICKET_TYPE, "The tickets, without their evidence."))
-            .at(CommandRoute.get(PROJECT_PATH + "/mcp/tickets"));
+            .route(CommandRoute.get(PROJECT_PATH + "/mcp/tickets"));
     public static final CommandSpec GET_TICKET = ALL.read("logs.get_ticket", "Shows a ticket with its evidence.")
             .takes(ID)
             .returns(TICKET_TYPE)
-            .at(CommandRoute.get(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .route(CommandRoute.get(PROJECT_PATH + "/mcp/tickets/{id}"));
     public static final CommandSpec UPDATE_TICKET = ALL.write(
                     "logs.update_ticket", "Changes the status or the severity of a ticket.")
             .takes(ID, optional(STATUS, SEVERITY))
             .returns(TICKET_TYPE)
-            .at(CommandRoute.patch(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .route(CommandRoute.patch(PROJECT_PATH + "/mcp/tickets/{id}"));
     public static final CommandSpec DELETE_TICKET = ALL.configure("logs.delete_ticket", "Deletes a ticket.")
             .takes(ID)
             .returns(ID, LogCommandFields.WAS_DELETED)
-            .at(CommandRoute.delete(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/mcp/tickets/{id}"));
 
     private TicketDescriptors() {}
 }

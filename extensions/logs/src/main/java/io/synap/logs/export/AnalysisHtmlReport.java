@@ -50,7 +50,7 @@ final class AnalysisHtmlReport {
         valueFormat = new ReportValueFormat(ZoneId.of(zone));
     }
 
-    String html() {
+    String renderPage() {
         String subject = text(document, "file_name") + text(document, "room") + text(document, "source_name");
         String name = text(document, "name");
         String title = !name.isEmpty()
@@ -75,7 +75,7 @@ final class AnalysisHtmlReport {
         html.add("</p></header>\n<main>");
         renderNotices();
         if (summary.records() > 0) {
-            renderIncident();
+            renderLargestIncident();
             renderOverview();
             renderFindings();
         }
@@ -113,7 +113,7 @@ final class AnalysisHtmlReport {
         html.add("<p class=\"notice\" role=\"note\"><strong>{}</strong> {}</p>", title, text);
     }
 
-    private void renderIncident() {
+    private void renderLargestIncident() {
         // Incidents are numbered by size, so incident 1 is the largest.
         List<JsonNode> changes = resultItems("anomalies").stream()
                 .filter(row -> row.at("/change/incident").asInt() == 1)
@@ -176,17 +176,17 @@ final class AnalysisHtmlReport {
         html.add("</section></div>\n");
     }
 
-    private void renderTile(String name, long value, String note, String kind) {
+    private void renderTile(String name, long value, String note, String cssClass) {
         html.add(
                 "<div><dt>{}</dt><dd class=\"value {}\">{}</dd><dd>{}</dd></div>",
                 name,
-                value > 0 ? kind : "",
+                value > 0 ? cssClass : "",
                 count(value),
                 note);
     }
 
     /** Returns the error patterns, ordered by severity and then by frequency. */
-    private List<JsonNode> problems() {
+    private List<JsonNode> errorPatternsBySeverity() {
         return resultItems("patterns").stream()
                 .filter(row -> !text(row, "category").equals("none"))
                 .sorted(Comparator.comparingInt(row -> -LogErrorSeverity.TEXTS.indexOf(text(row, "severity"))))
@@ -204,7 +204,7 @@ final class AnalysisHtmlReport {
                         : "They peak at " + count(peakErrorStep.errors()) + " in the "
                                 + duration((double) peakErrorStep.widthMs()) + " from "
                                 + valueFormat.time(peakErrorStep.startMs()) + ".");
-        problems().stream()
+        errorPatternsBySeverity().stream()
                 .limit(1)
                 .forEach(row -> html.add("<dt>Most severe</dt><dd>")
                         .code(text(row, "template"))
@@ -226,14 +226,14 @@ final class AnalysisHtmlReport {
     private void renderFindings() {
         ReportItemRenderer items = new ReportItemRenderer(html, document, report, valueFormat);
         List<JsonNode> patterns = resultItems("patterns");
-        long problemCountMax = problems().stream()
+        long problemCountMax = errorPatternsBySeverity().stream()
                 .mapToLong(ReportItemRenderer::problemCount)
                 .max()
                 .orElse(1);
         renderSection(
                 "Problems",
                 "The frequent messages that report one, the most severe first. Rules estimate cause and severity.",
-                problems(),
+                errorPatternsBySeverity(),
                 row -> items.renderProblem(row, problemCountMax));
         renderSection(
                 "Anomalies",
@@ -271,16 +271,19 @@ final class AnalysisHtmlReport {
                 : "";
     }
 
-    private void renderSection(String title, String lead, List<JsonNode> items, Consumer<JsonNode> itemRenderer) {
-        html.add("<section><h2>{}</h2><p class=\"lead\">{}</p>", title, items.isEmpty() ? "None were found." : lead);
+    private void renderSection(String title, String introText, List<JsonNode> items, Consumer<JsonNode> itemRenderer) {
+        html.add(
+                "<section><h2>{}</h2><p class=\"lead\">{}</p>",
+                title,
+                items.isEmpty() ? "None were found." : introText);
         // A list is collapsed only if that hides at least three items.
-        int open = items.size() > EXPANDED_ITEMS + 2 ? EXPANDED_ITEMS : items.size();
-        if (open > 0) {
-            renderItems(items.subList(0, open), itemRenderer);
+        int expandedCount = items.size() > EXPANDED_ITEMS + 2 ? EXPANDED_ITEMS : items.size();
+        if (expandedCount > 0) {
+            renderItems(items.subList(0, expandedCount), itemRenderer);
         }
-        if (open < items.size()) {
-            html.add("<details><summary>{} more</summary>", items.size() - open);
-            renderItems(items.subList(open, items.size()), itemRenderer);
+        if (expandedCount < items.size()) {
+            html.add("<details><summary>{} more</summary>", items.size() - expandedCount);
+            renderItems(items.subList(expandedCount, items.size()), itemRenderer);
             html.add("</details>");
         }
         html.add("</section>\n");

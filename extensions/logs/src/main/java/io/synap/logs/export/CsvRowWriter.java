@@ -44,7 +44,7 @@ final class CsvRowWriter implements ExportRowWriter {
     private static final String FORMULA_SIGNS = "=+-@\uFF1D\uFF0B\uFF0D\uFF20";
 
     /** A signed number, which starts with a formula sign but needs no escaping. */
-    private static final Pattern NUMBER = Pattern.compile("[+-]\\d++(\\.\\d++)?([eE][+-]?\\d++)?");
+    private static final Pattern SIGNED_NUMBER = Pattern.compile("[+-]\\d++(\\.\\d++)?([eE][+-]?\\d++)?");
 
     private final OutputStream out;
     private final List<ExportTableSchema.Column> columns;
@@ -64,7 +64,7 @@ final class CsvRowWriter implements ExportRowWriter {
         this.columns = columns;
         this.dialect = dialect;
         otherDelimiter = dialect.delimiter() == ',' ? ';' : ',';
-        put(dialect.hasBom() ? "\uFEFF" : "");
+        writeRaw(dialect.hasBom() ? "\uFEFF" : "");
         for (int i = 0; i < columns.size(); i++) {
             writeText(columns.get(i).header());
             endCell(i);
@@ -79,7 +79,7 @@ final class CsvRowWriter implements ExportRowWriter {
                     && !value.isContainerNode()
                     && value.asText("").isEmpty()) {
                 // Quote a lone empty cell, because CSV readers skip empty lines.
-                put("\"\"");
+                writeRaw("\"\"");
             }
             writeCell(value, columns.get(i).isTime());
             endCell(i);
@@ -94,32 +94,32 @@ final class CsvRowWriter implements ExportRowWriter {
     /** Writes the error with an unclosed quote, so that strict parsers reject the incomplete file. */
     @Override
     public void fail(String reason) throws IOException {
-        put("\"" + reason.replace('"', '\''));
+        writeRaw("\"" + reason.replace('"', '\''));
         flushBuffer();
     }
 
     private void endCell(int column) throws IOException {
         if (column + 1 < columns.size()) {
-            put(dialect.delimiter());
+            writeRaw(dialect.delimiter());
         } else {
-            put('\r');
-            put('\n');
+            writeRaw('\r');
+            writeRaw('\n');
         }
     }
 
-    private void put(char ascii) throws IOException {
+    private void writeRaw(char ascii) throws IOException {
         if (bufferedBytes == buffer.length) {
             flushBuffer();
         }
         buffer[bufferedBytes++] = (byte) ascii;
     }
 
-    private void put(String text) throws IOException {
+    private void writeRaw(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        put(bytes, 0, bytes.length);
+        writeRaw(bytes, 0, bytes.length);
     }
 
-    private void put(byte[] bytes, int from, int to) throws IOException {
+    private void writeRaw(byte[] bytes, int from, int to) throws IOException {
         if (to - from > buffer.length - bufferedBytes) {
             flushBuffer();
             out.write(bytes, from, to - from);
@@ -146,11 +146,11 @@ final class CsvRowWriter implements ExportRowWriter {
             // Semicolon locales use a decimal comma, and would read 1.5 as a date.
             String number =
                     BigDecimal.valueOf(value.doubleValue()).stripTrailingZeros().toPlainString();
-            put(dialect.delimiter() == ';' ? number.replace('.', ',') : number);
+            writeRaw(dialect.delimiter() == ';' ? number.replace('.', ',') : number);
         } else if (isTime && value.isNumber()) {
             writeTimestamp(value.longValue());
         } else if (!value.isNull()) {
-            put(value.asText());
+            writeRaw(value.asText());
         }
     }
 
@@ -167,7 +167,7 @@ final class CsvRowWriter implements ExportRowWriter {
                     .replace(":00Z", ":")
                     .getBytes(StandardCharsets.UTF_8);
         }
-        put(lastMinuteText, 0, lastMinuteText.length);
+        writeRaw(lastMinuteText, 0, lastMinuteText.length);
         int millisOfMinute = Math.floorMod(millis, 60_000);
         byte[] seconds = {
             lastDigit(millisOfMinute / 10_000),
@@ -178,7 +178,7 @@ final class CsvRowWriter implements ExportRowWriter {
             lastDigit(millisOfMinute),
             'Z'
         };
-        put(seconds, 0, seconds.length);
+        writeRaw(seconds, 0, seconds.length);
     }
 
     private static byte lastDigit(int number) {
@@ -192,7 +192,7 @@ final class CsvRowWriter implements ExportRowWriter {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         boolean needsQuotes = false;
         boolean needsSanitizing = (dialect.truncatesCells() && text.length() > EXCEL_CHARS_MAX)
-                || formulaAt(text, 0, /* isPart= */ false) >= 0;
+                || indexOfFormulaSign(text, 0, /* isPart= */ false) >= 0;
         for (int i = 0; i < bytes.length; i += Long.BYTES) {
             long word = wordAt(bytes, i);
             needsQuotes |= SwarByteSearch.has(word, '"') || SwarByteSearch.has(word, dialect.delimiter());
@@ -206,7 +206,7 @@ final class CsvRowWriter implements ExportRowWriter {
         if (needsQuotes) {
             writeQuoted(bytes);
         } else {
-            put(bytes, 0, bytes.length);
+            writeRaw(bytes, 0, bytes.length);
         }
     }
 
@@ -223,23 +223,23 @@ final class CsvRowWriter implements ExportRowWriter {
     }
 
     private void writeQuoted(byte[] bytes) throws IOException {
-        put('"');
+        writeRaw('"');
         int from = 0;
         for (int i = 0; i < bytes.length; i++) {
             if (bytes[i] == '"') {
                 // Escape the quote by writing it as the end of this segment and the start of the next.
-                put(bytes, from, i + 1);
+                writeRaw(bytes, from, i + 1);
                 from = i;
             }
         }
-        put(bytes, from, bytes.length);
-        put('"');
+        writeRaw(bytes, from, bytes.length);
+        writeRaw('"');
     }
 
     private String sanitize(String rawText) {
         // Some readers treat NUL as the end of the file.
         String text = rawText.replace('\0', '\uFFFD');
-        if (text.startsWith("\t") || text.startsWith("\r") || formulaAt(text, 0, /* isPart= */ false) >= 0) {
+        if (text.startsWith("\t") || text.startsWith("\r") || indexOfFormulaSign(text, 0, /* isPart= */ false) >= 0) {
             text = "'" + text;
         }
         text = escapeFormulasAfter(escapeFormulasAfter(escapeFormulasAfter(text, otherDelimiter), '\n'), '\r');
@@ -254,18 +254,18 @@ final class CsvRowWriter implements ExportRowWriter {
             return text;
         }
         StringBuilder sanitized = new StringBuilder(0);
-        int copied = 0;
+        int copiedUpTo = 0;
         while (next >= 0) {
-            int sign = formulaAt(text, next + 1, /* isPart= */ true);
-            if (sign >= 0) {
-                sanitized.append(text, copied, sign).append('\'');
-                copied = sign;
+            int signIndex = indexOfFormulaSign(text, next + 1, /* isPart= */ true);
+            if (signIndex >= 0) {
+                sanitized.append(text, copiedUpTo, signIndex).append('\'');
+                copiedUpTo = signIndex;
             }
             next = text.indexOf(separator, skipIgnorableChars(text, next + 1));
         }
-        return copied == 0
+        return copiedUpTo == 0
                 ? text
-                : sanitized.append(text, copied, text.length()).toString();
+                : sanitized.append(text, copiedUpTo, text.length()).toString();
     }
 
     /**
@@ -273,27 +273,27 @@ final class CsvRowWriter implements ExportRowWriter {
      *
      * @param isPart whether the cell is a substring that ends at the next alternative delimiter
      */
-    private int formulaAt(String text, int from, boolean isPart) {
-        int sign = skipIgnorableChars(text, from);
-        if (sign == text.length() || FORMULA_SIGNS.indexOf(text.charAt(sign)) < 0) {
+    private int indexOfFormulaSign(String text, int from, boolean isPart) {
+        int signIndex = skipIgnorableChars(text, from);
+        if (signIndex == text.length() || FORMULA_SIGNS.indexOf(text.charAt(signIndex)) < 0) {
             return -1;
         }
-        Matcher number = NUMBER.matcher(text).region(sign, text.length());
+        Matcher number = SIGNED_NUMBER.matcher(text).region(signIndex, text.length());
         boolean isNumber = number.lookingAt()
                 && (number.end() == text.length() || (isPart && text.charAt(number.end()) == otherDelimiter));
-        return isNumber ? -1 : sign;
+        return isNumber ? -1 : signIndex;
     }
 
     /** The index after the blanks, invisible characters and quotation marks that a spreadsheet can skip. */
     private static int skipIgnorableChars(String text, int from) {
         int next = from;
-        while (next < text.length() && isSkipped(text.charAt(next))) {
+        while (next < text.length() && isIgnoredBySpreadsheets(text.charAt(next))) {
             next++;
         }
         return next;
     }
 
-    private static boolean isSkipped(char character) {
+    private static boolean isIgnoredBySpreadsheets(char character) {
         return character <= ' '
                 || character == '"'
                 || (character >= 0x7f

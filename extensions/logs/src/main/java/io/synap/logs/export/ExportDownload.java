@@ -149,7 +149,7 @@ final class ExportDownload {
 
     private void reportOutcome(boolean succeeded) {
         audit(succeeded ? "completed" : "failed");
-        request.caller().completed("export", succeeded, auditFields);
+        request.caller().publishCompletion("export", succeeded, auditFields);
     }
 
     private void audit(String step) {

@@ -115,7 +115,7 @@ final class ExportRecordReader {
         do {
             room = rooms.records().info();
             skip = offsetSkipper(room);
-            firstOffset = skip.applyAsLong(query.firstOffset(rooms, room));
+            firstOffset = skip.applyAsLong(query.findScanStartOffset(rooms, room));
             page = readPage(firstOffset);
         } while (++attempts < START_ATTEMPTS_MAX
                 && room.length() > 0
@@ -189,7 +189,7 @@ final class ExportRecordReader {
     private <E extends Exception> long read(RoomEvent<byte[]> event, long recordsMax, Reader<E> reader) throws E {
         long count = 0;
         if (recordsMax > 0 && LogProjectRooms.receivedMillis(event) <= receivedMillisMax) {
-            for (Found record : query.matching(event)) {
+            for (Found record : query.matchingRecords(event)) {
                 if (count < recordsMax && textFilter.test(record)) {
                     reader.read(record);
                     count++;

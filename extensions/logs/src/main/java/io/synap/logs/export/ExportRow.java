@@ -25,7 +25,7 @@ interface ExportRow {
     record OfRecord(LogRecordQuery.Found record, LogSourceNameLookup names) implements ExportRow {
         @Override
         public JsonNode json() {
-            return names.addTo(LogRecordQuery.json(record));
+            return names.addTo(LogRecordQuery.toJson(record));
         }
 
         @Override
@@ -40,7 +40,7 @@ interface ExportRow {
                 case "trace_id" -> TextNode.valueOf(record.entry().traceId());
                 case "pattern_id" -> TextNode.valueOf(record.patternId());
                 case "body" -> TextNode.valueOf(record.entry().body());
-                case "attributes" -> LogRecordQuery.attributes(record);
+                case "attributes" -> LogRecordQuery.attributesJson(record);
                 case "id" -> TextNode.valueOf(record.id());
                 default -> json().path(name);
             };

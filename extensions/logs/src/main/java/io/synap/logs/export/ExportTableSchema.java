@@ -82,7 +82,7 @@ enum ExportTableSchema implements LowerCaseEnum {
                         + String.join(
                                 ", ", columns().stream().map(Column::header).toList())
                         + (this == RECORDS
-                                ? ", another field of records or " + ListQuerySchema.ATTRIBUTES + "NAME"
+                                ? ", another field of records or " + ListQuerySchema.ATTRIBUTE_PREFIX + "NAME"
                                 : "")));
     }
 }

@@ -45,7 +45,7 @@ public final class LogExportCommands {
     }
 
     private ExtensionReply exportRecords(ExtensionRequest request, ExportFormat format) {
-        request.checkRange();
+        request.checkTimeRange();
         ExportDownload download = new ExportDownload(request, format, store.newRedactor());
         ExportRecordReader records = ExportRecordReader.of(store, index, request.project(), request.arguments());
         String time = store.clock()

@@ -75,7 +75,7 @@ public final class ReportExporter {
                                         document,
                                         analysis.report(),
                                         project(analysis).timeZone())
-                                .html()
+                                .renderPage()
                                 .getBytes(StandardCharsets.UTF_8);
                     case JSON -> SnakeCaseJson.write(document);
                     case CSV, JSONL -> throw ExtensionRequest.invalid("a whole report is HTML or JSON");
@@ -167,7 +167,7 @@ public final class ReportExporter {
                 continue;
             }
             List<KnowledgeSuggester.Suggestion> matches = isShared
-                    ? knowledge.suggestPublic(
+                    ? knowledge.suggestOwnPublicEntries(
                             analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX)
                     : knowledge.suggest(analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX);
             for (KnowledgeSuggester.Suggestion each : matches) {

@@ -52,13 +52,13 @@ public final class LogIngester {
     private final String source;
     private final String protocol;
     private final MultilineDetector multilineDetector = new MultilineDetector();
-    private final List<NewEvent<byte[]>> batches = new ArrayList<>();
-    private final List<RawLogLine> lines = new ArrayList<>();
+    private final List<NewEvent<byte[]>> sealedBatches = new ArrayList<>();
+    private final List<RawLogLine> openBatchLines = new ArrayList<>();
     private final Map<IngestProblem, Long> batchProblems = new EnumMap<>(IngestProblem.class);
     private final Map<IngestProblem, Long> totalProblems = new EnumMap<>(IngestProblem.class);
     private long batchChars;
     private long pendingBytes;
-    private long pendingLines;
+    private long uncommittedLineCount;
     private long lastOffset = -1;
 
     /**
@@ -89,17 +89,19 @@ public final class LogIngester {
      */
     public void add(RawLogLine logLine) {
         RawLogLine line = truncateToLimits(logLine);
-        boolean continues = multilineDetector.continues(line.text()) && !line.whole();
+        boolean continues = multilineDetector.advanceAndGuessContinuation(line.text()) && !line.whole();
         // Avoid splitting a multi-line entry: a batch may grow further if the built-in detector or a custom log format
         // considers this line a continuation.
-        if (RawLineBatch.isFull(lines.size(), batchChars, continues)
+        if (RawLineBatch.isFull(openBatchLines.size(), batchChars, continues)
                 && (line.whole()
                         || RawLineBatch.isFull(
-                                lines.size(), batchChars, formats.compiled().mayContinue(line.text())))) {
-            closeBatch("", /* last= */ false);
+                                openBatchLines.size(),
+                                batchChars,
+                                formats.compiled().mayContinue(line.text())))) {
+            sealBatch("", /* last= */ false);
         }
-        lines.add(line);
-        pendingLines++;
+        openBatchLines.add(line);
+        uncommittedLineCount++;
         batchChars += line.text().length() + line.stream().length() + countChars(line.attributes());
     }
 
@@ -123,13 +125,13 @@ public final class LogIngester {
     }
 
     /** The number of lines added since the last commit. */
-    public long pendingLines() {
-        return pendingLines;
+    public long uncommittedLineCount() {
+        return uncommittedLineCount;
     }
 
     /** The number of complete, unappended batches. */
     public int pendingBatches() {
-        return batches.size();
+        return sealedBatches.size();
     }
 
     /**
@@ -150,7 +152,7 @@ public final class LogIngester {
      *
      * @throws SynapException TOO_MANY_REQUESTS if it is still full after this time, which can be zero
      */
-    public void requireCapacity(Duration timeout) {
+    public void awaitBacklogCapacity(Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (isBacklogFull()) {
             Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
@@ -160,16 +162,16 @@ public final class LogIngester {
                         "the project has more unprocessed lines than logs.backlog_bytes_max or its share of"
                                 + " logs.stored_bytes_max allows; retry later");
             }
-            long first = rooms.backlog().firstOffset();
+            long backlogStartOffset = rooms.backlog().firstOffset();
             var _ = rooms.awaitCheckpoint(
-                    checkpoint -> checkpoint.inputOffset() > first,
+                    checkpoint -> checkpoint.inputOffset() > backlogStartOffset,
                     remaining.compareTo(CAPACITY_POLL_INTERVAL) < 0 ? remaining : CAPACITY_POLL_INTERVAL);
         }
     }
 
     /** Appends the complete batches without waiting for the disk. A {@link #commit} must follow before they count as accepted. */
-    public void flush() {
-        append(false);
+    public void appendSealedBatchesWithoutSync() {
+        appendSealedBatches(false);
     }
 
     /**
@@ -180,32 +182,40 @@ public final class LogIngester {
      * @return the offset in the input of the last batch so far; -1 if there is none
      */
     public long commit(String position, boolean last) {
-        if (last || !lines.isEmpty() || !batchProblems.isEmpty() || !position.isEmpty()) {
-            closeBatch(position, last);
+        if (last || !openBatchLines.isEmpty() || !batchProblems.isEmpty() || !position.isEmpty()) {
+            sealBatch(position, last);
         }
-        append(true);
-        store.counters().received(protocol, pendingLines);
-        pendingLines = 0;
+        appendSealedBatches(true);
+        store.counters().received(protocol, uncommittedLineCount);
+        uncommittedLineCount = 0;
         return lastOffset;
     }
 
-    private void append(boolean durable) {
-        if (!batches.isEmpty()) {
-            lastOffset = rooms.append(batches, durable);
-            batches.clear();
+    private void appendSealedBatches(boolean durable) {
+        if (!sealedBatches.isEmpty()) {
+            lastOffset = rooms.appendInput(sealedBatches, durable);
+            sealedBatches.clear();
             pendingBytes = 0;
         }
     }
 
-    private void closeBatch(String position, boolean last) {
-        if (batches.size() == BATCHES_MAX) {
+    private void sealBatch(String position, boolean last) {
+        if (sealedBatches.size() == BATCHES_MAX) {
             throw new SynapException(ErrorCode.BODY_TOO_LARGE, "the request has too many lines; send fewer at a time");
         }
-        batches.add(new RawLineBatch(
-                        source, zone, position, last, FILE_PROTOCOLS.contains(protocol), batchProblems, lines, formats)
+        sealedBatches.add(new RawLineBatch(
+                        source,
+                        zone,
+                        position,
+                        last,
+                        FILE_PROTOCOLS.contains(protocol),
+                        batchProblems,
+                        openBatchLines,
+                        formats)
                 .toEvent());
-        pendingBytes += batches.getLast().data().length + (long) formats.json().length();
-        lines.clear();
+        pendingBytes +=
+                sealedBatches.getLast().data().length + (long) formats.json().length();
+        openBatchLines.clear();
         batchProblems.clear();
         batchChars = 0;
     }

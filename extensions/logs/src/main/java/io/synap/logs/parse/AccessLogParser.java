@@ -35,7 +35,7 @@ final class AccessLogParser {
                 || (clientIndex > 0 && words.length > WORDS_MIN + 1)) {
             return false;
         }
-        entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
+        entryBuilder.time(timestampParser.resolveEpochNanos(), timestampParser.hasYearAndOffset());
         entryBuilder.level = line.charAt(statusStart) == '5'
                 ? LogEntryLevel.ERROR
                 : line.charAt(statusStart) == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;

@@ -105,7 +105,7 @@ final class ContainerLineUnwrapper {
                 || timestampParser.scan(line, 0) != blank) {
             return false;
         }
-        entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
+        entryBuilder.time(timestampParser.resolveEpochNanos(), timestampParser.hasYearAndOffset());
         entryBuilder.field("stream", line.substring(blank + 1, blank + 7));
         entryBuilder.isPartial = tag == 'P';
         stripPrefix("cri", blank + 10, entryBuilder);
@@ -128,10 +128,10 @@ final class ContainerLineUnwrapper {
                 || line.startsWith("    ", start)
                 || line.startsWith("Traceback (", start)
                 || (start < line.length()
-                        && LogPrefixLearner.showsTime(
+                        && LogPrefixLearner.hasTimeOfDayNearStart(
                                 line.substring(start, Math.min(line.length(), start + TIME_SEARCH_CHARS_MAX))));
         if (hasTimestampPrefixes && timestampParser.scan(line.substring(0, TIMESTAMP_CHARS), 0) == TIMESTAMP_CHARS) {
-            entryBuilder.time(timestampParser.nanos(), /* isExact= */ true);
+            entryBuilder.time(timestampParser.resolveEpochNanos(), /* isExact= */ true);
             stripPrefix("docker", start, entryBuilder);
         }
     }

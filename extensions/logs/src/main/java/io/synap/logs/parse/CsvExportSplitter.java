@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@code position} the read index in code units (one byte in UTF-8, two in UTF-16). Confined to one thread.
  */
 final class CsvExportSplitter extends ExportSplitter {
-    static final String NAME = "csv";
+    static final String SAVED_STATE_PREFIX = "csv";
 
     private static final char[] SEPARATORS = {',', ';', '\t', '|'};
 
@@ -44,13 +44,13 @@ final class CsvExportSplitter extends ExportSplitter {
     private CsvExportSplitter(char separator, List<String> header) {
         this.separator = separator;
         this.header = header;
-        messageColumn = findColumn(MESSAGE_NAMES);
-        dateColumn = findColumn(Set.of("date"));
-        timeColumn = findColumn(Set.of("time"));
+        messageColumn = findLastColumn(MESSAGE_NAMES);
+        dateColumn = findLastColumn(Set.of("date"));
+        timeColumn = findLastColumn(Set.of("time"));
     }
 
     /** Returns a splitter if one of the first lines is a header row; otherwise null. */
-    static @Nullable CsvExportSplitter of(EncodedText firstChunk) {
+    static @Nullable CsvExportSplitter detectCsvOrNull(EncodedText firstChunk) {
         List<String> preambleLines = new ArrayList<>();
         int from = firstChunk.blanksEnd(0);
         // A line that starts with a digit or a bracket is log data, so no header row can follow.
@@ -64,7 +64,7 @@ final class CsvExportSplitter extends ExportSplitter {
             String line = firstChunk.decode(from, end);
             for (char candidate : SEPARATORS) {
                 CsvExportSplitter splitter =
-                        line.indexOf(candidate) < 0 ? null : withHeader(firstChunk, from, candidate);
+                        line.indexOf(candidate) < 0 ? null : tryHeaderAt(firstChunk, from, candidate);
                 if (splitter != null) {
                     return containsLogEntry(preambleLines) ? null : splitter;
                 }
@@ -88,7 +88,7 @@ final class CsvExportSplitter extends ExportSplitter {
      * Returns a splitter if the line at {@code from} is a plausible header for the sample rows below it; otherwise
      * null.
      */
-    private static @Nullable CsvExportSplitter withHeader(EncodedText firstChunk, int from, char separator) {
+    private static @Nullable CsvExportSplitter tryHeaderAt(EncodedText firstChunk, int from, char separator) {
         CsvExportSplitter probe = new CsvExportSplitter(separator, List.of());
         probe.open(firstChunk, 0);
         probe.multilineAllowedFrom = firstChunk.lineEnd(from) + 1;
@@ -98,7 +98,7 @@ final class CsvExportSplitter extends ExportSplitter {
         }
         CsvExportSplitter splitter = new CsvExportSplitter(separator, headerRow.cells);
         int knownColumnKinds =
-                (splitter.messageColumn < 0 ? 0 : 1) + (splitter.findColumn(TIME_OR_LEVEL_NAMES) < 0 ? 0 : 1);
+                (splitter.messageColumn < 0 ? 0 : 1) + (splitter.findLastColumn(TIME_OR_LEVEL_NAMES) < 0 ? 0 : 1);
         int rows = 0;
         int rowsWithTime = 0;
         int completeRows = 0;
@@ -116,17 +116,17 @@ final class CsvExportSplitter extends ExportSplitter {
         }
         // Two columns are weak evidence: a plain log splits that way too if its first line has a comma and its
         // timestamps use a decimal comma.
-        boolean isWide = headerRow.cells.size() > 2;
+        boolean hasMoreThanTwoColumns = headerRow.cells.size() > 2;
         // The chunk ends before the first complete data row, so only the header can be judged.
         boolean awaitsRows = rows == 0 && !firstChunk.isLastChunk;
         // The fewer well-known column names (message; time or level) the header has, the more the rows must prove. With
         // none, most rows need a timestamp. With one, a single timestamp or mostly complete rows suffice. With both,
         // any row does.
         boolean isTable = knownColumnKinds == 0
-                ? isWide && (2 * rowsWithTime > rows || (awaitsRows && separator != ','))
+                ? hasMoreThanTwoColumns && (2 * rowsWithTime > rows || (awaitsRows && separator != ','))
                 : awaitsRows
                         || rowsWithTime > 0
-                        || (knownColumnKinds == 2 ? rows > 0 : isWide && 2 * completeRows > rows);
+                        || (knownColumnKinds == 2 ? rows > 0 : hasMoreThanTwoColumns && 2 * completeRows > rows);
         return isTable ? splitter : null;
     }
 
@@ -166,7 +166,7 @@ final class CsvExportSplitter extends ExportSplitter {
     }
 
     /** Returns the index of the last column that has one of these names, or -1. */
-    private int findColumn(Set<String> names) {
+    private int findLastColumn(Set<String> names) {
         for (int i = header.size() - 1; i >= 0; i--) {
             if (names.contains(header.get(i).toLowerCase(Locale.ROOT))) {
                 return i;
@@ -181,13 +181,13 @@ final class CsvExportSplitter extends ExportSplitter {
      */
     static CsvExportSplitter ofSaved(String saved) {
         return new CsvExportSplitter(
-                saved.charAt(NAME.length()),
-                List.of(saved.substring(NAME.length() + 1).split("\n", -1)));
+                saved.charAt(SAVED_STATE_PREFIX.length()),
+                List.of(saved.substring(SAVED_STATE_PREFIX.length() + 1).split("\n", -1)));
     }
 
     @Override
     public String save() {
-        return NAME + separator + String.join("\n", header);
+        return SAVED_STATE_PREFIX + separator + String.join("\n", header);
     }
 
     @Override
@@ -203,7 +203,7 @@ final class CsvExportSplitter extends ExportSplitter {
         for (Row row = readRow(position); row != null; row = readRow(position)) {
             int from = position;
             position = row.end < text.length && text.isLineEnd(row.end) ? row.end + 1 : row.end;
-            if (!isSkipped(row.cells)) {
+            if (!isNonDataRow(row.cells)) {
                 // A row with at most half of the columns is returned as plain text.
                 return 2 * row.cells.size() > header.size()
                         ? truncateToLimit(toJson(row.cells))
@@ -214,7 +214,7 @@ final class CsvExportSplitter extends ExportSplitter {
     }
 
     /** Whether the row is empty, the header, or an Excel or PowerShell preamble. */
-    private boolean isSkipped(List<String> cells) {
+    private boolean isNonDataRow(List<String> cells) {
         String joined = String.join("", cells);
         return !cells.isEmpty()
                 && (joined.isEmpty() || cells.equals(header) || joined.equals("sep=") || joined.startsWith("#TYPE "));
@@ -240,7 +240,7 @@ final class CsvExportSplitter extends ExportSplitter {
                     if (text.isLineEnd(index)
                             ? rowStart < multilineAllowedFrom
                             : text.at(index) == '"' && !isEscape && lastLineStart > cellStart) {
-                        return malformed(rowStart, lastLineStart);
+                        return recoverFromMalformedRow(rowStart, lastLineStart);
                     }
                     lastLineStart = text.isLineEnd(index) ? index + 1 : lastLineStart;
                     index += isEscape ? 1 : 0;
@@ -255,7 +255,7 @@ final class CsvExportSplitter extends ExportSplitter {
             }
             // The cell did not end before the entry size limit or the end of the file.
             if (index > limit || !endsCell(index)) {
-                return malformed(rowStart, lastLineStart);
+                return recoverFromMalformedRow(rowStart, lastLineStart);
             }
             // If the message is the last column, unquoted separators belong to its text.
             index = !isQuoted && cells.size() == messageColumn && messageColumn == header.size() - 1
@@ -285,7 +285,7 @@ final class CsvExportSplitter extends ExportSplitter {
      * Returns a row without cells that covers only the first line, and disallows multi-line cells in the text already
      * scanned.
      */
-    private Row malformed(int from, int lastLineStart) {
+    private Row recoverFromMalformedRow(int from, int lastLineStart) {
         multilineAllowedFrom = Math.max(multilineAllowedFrom, lastLineStart);
         return new Row(List.of(), text.lineEnd(from));
     }

@@ -26,11 +26,13 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
 
     /** The splitter for a file with this start; null if the file has ordinary lines. */
     public static @Nullable ExportSplitter detect(EncodedText start) {
-        return JsonExportSplitter.matches(start) ? new JsonExportSplitter() : CsvExportSplitter.of(start);
+        return JsonExportSplitter.isJsonExport(start)
+                ? new JsonExportSplitter()
+                : CsvExportSplitter.detectCsvOrNull(start);
     }
 
     public static ExportSplitter restore(String saved) {
-        return saved.startsWith(CsvExportSplitter.NAME)
+        return saved.startsWith(CsvExportSplitter.SAVED_STATE_PREFIX)
                 ? CsvExportSplitter.ofSaved(saved)
                 : JsonExportSplitter.ofSaved(saved);
     }

@@ -14,16 +14,17 @@ final class JsonExportSplitter extends ExportSplitter {
 
     private static final int NAME_CHARS_MAX = 16;
     private static final int ENVELOPE_DEPTH_MAX = 2;
+
     /**
      * An object larger than this counts as an envelope even if it has its own timestamp or message. A smaller one with
      * either is a single entry.
      */
-    private static final int LARGE_BYTES = 60 << 10;
+    private static final int LARGE_OBJECT_BYTES = 60 << 10;
 
     /** The value of {@link #entryDepth} while inside an envelope but outside its entry array. */
     private static final int IN_ENVELOPE = -1;
 
-    private enum Ending {
+    private enum StopReason {
         COMPLETE,
         MALFORMED,
         TOO_LONG,
@@ -31,7 +32,7 @@ final class JsonExportSplitter extends ExportSplitter {
     }
 
     /** The index at which the scan of a JSON value stopped, and the reason. */
-    private record Extent(int end, Ending ending) {}
+    private record ScanResult(int end, StopReason ending) {}
 
     /** The number of open brackets. Input is skipped while it differs from {@link #entryDepth}. */
     private int depth;
@@ -45,7 +46,7 @@ final class JsonExportSplitter extends ExportSplitter {
     private final StringBuilder lastString = new StringBuilder();
 
     /** Whether the file is a JSON export. False for JSON Lines, and for text that merely starts with JSON. */
-    static boolean matches(EncodedText firstChunk) {
+    static boolean isJsonExport(EncodedText firstChunk) {
         int from = firstChunk.blanksEnd(0);
         int firstChar = firstChunk.at(from);
         int secondChar = firstChunk.at(firstChunk.blanksEnd(from + 1));
@@ -55,9 +56,9 @@ final class JsonExportSplitter extends ExportSplitter {
                         && (secondChar != EncodedText.END || firstChunk.isLastChunk))) {
             return false;
         }
-        Extent value = scanValue(firstChunk, from);
+        ScanResult value = scanValue(firstChunk, from);
         int next = firstChunk.blanksEnd(value.end);
-        int charAfterValue = value.ending == Ending.COMPLETE ? firstChunk.at(next) : EncodedText.END;
+        int charAfterValue = value.ending == StopReason.COMPLETE ? firstChunk.at(next) : EncodedText.END;
         // Only a comma or another value of the same kind may follow the first value.
         if (charAfterValue != EncodedText.END && charAfterValue != firstChar && charAfterValue != ',') {
             return false;
@@ -67,13 +68,14 @@ final class JsonExportSplitter extends ExportSplitter {
             // only value.
             return secondChar == '{'
                     ? firstChunk.at(firstChunk.blanksEnd(firstChunk.blanksEnd(from + 1) + 1)) == '"'
-                            || value.ending != Ending.MALFORMED
-                    : charAfterValue == EncodedText.END && value.ending != Ending.MALFORMED;
+                            || value.ending != StopReason.MALFORMED
+                    : charAfterValue == EncodedText.END && value.ending != StopReason.MALFORMED;
         }
         int lineEnd = firstChunk.lineEnd(from);
-        boolean isIndented = lineEnd < value.end && firstChunk.isLineEnd(lineEnd) && value.ending != Ending.MALFORMED;
+        boolean spansLines =
+                lineEnd < value.end && firstChunk.isLineEnd(lineEnd) && value.ending != StopReason.MALFORMED;
         // An object that spans lines, or shares its line with the next one, cannot be JSON Lines.
-        if (isIndented || (charAfterValue != EncodedText.END && next < lineEnd)) {
+        if (spansLines || (charAfterValue != EncodedText.END && next < lineEnd)) {
             return true;
         }
         // If more objects follow, require the first to be a mere wrapper of its array. Otherwise this is JSON Lines,
@@ -114,7 +116,7 @@ final class JsonExportSplitter extends ExportSplitter {
         for (int previousPosition = -1; entry == null && previousPosition < position && position < text.length; ) {
             previousPosition = position;
             if (inString || depth != entryDepth) {
-                skipUnit();
+                skipUnitTrackingNesting();
             } else {
                 entry = readToken();
             }
@@ -134,12 +136,14 @@ final class JsonExportSplitter extends ExportSplitter {
         } else if (unit == '[' && depth == 0) {
             int first = firstElementIndex();
             if (text.at(first) != '{' && text.at(first) != '"' && text.at(first) != ']') {
-                return text.needsMoreInput(first) ? null : readAsPlainText(position);
+                return text.needsMoreInput(first) ? null : recoverAsPlainText(position);
             }
             entryDepth = ++depth;
             position++;
         } else {
-            return unit == '{' || unit == '[' || (unit == '"' && depth > 0) ? readValue() : readAsPlainText(position);
+            return unit == '{' || unit == '[' || (unit == '"' && depth > 0)
+                    ? readEntryOrEnterEnvelope()
+                    : recoverAsPlainText(position);
         }
         return null;
     }
@@ -152,25 +156,25 @@ final class JsonExportSplitter extends ExportSplitter {
      * Returns the JSON value at the position as an entry. Returns null if more input is needed, or after stepping into
      * an envelope.
      */
-    private @Nullable String readValue() {
+    private @Nullable String readEntryOrEnterEnvelope() {
         int from = position;
-        Extent value = scanValue(text, from);
-        if (value.ending == Ending.END_OF_CHUNK && !text.isLastChunk) {
+        ScanResult value = scanValue(text, from);
+        if (value.ending == StopReason.END_OF_CHUNK && !text.isLastChunk) {
             return null;
         }
         if (depth == 0 && isEnvelope(text, from, value.end)) {
             entryDepth = IN_ENVELOPE;
-            skipUnit();
+            skipUnitTrackingNesting();
             return null;
         }
-        if (value.ending == Ending.MALFORMED) {
-            return readAsPlainText(value.end);
+        if (value.ending == StopReason.MALFORMED) {
+            return recoverAsPlainText(value.end);
         }
         String json = text.decode(from, value.end);
-        isTruncated = value.ending != Ending.COMPLETE;
+        isTruncated = value.ending != StopReason.COMPLETE;
         if (isTruncated) {
             // Consume the opening character, so that the next call skips the rest of the value.
-            skipUnit();
+            skipUnitTrackingNesting();
         } else {
             position = value.end;
         }
@@ -182,7 +186,7 @@ final class JsonExportSplitter extends ExportSplitter {
     }
 
     /** Reads past a syntax error, to the end of its line or to the next object. */
-    private @Nullable String readAsPlainText(int errorIndex) {
+    private @Nullable String recoverAsPlainText(int errorIndex) {
         int end = Math.max(errorIndex, position + 1);
         while (!text.isLineEnd(end)
                 && end - position < LogLineReader.LINE_BYTES_MAX
@@ -205,7 +209,7 @@ final class JsonExportSplitter extends ExportSplitter {
      * Skips one code unit of an envelope or an oversized entry, tracking strings and nesting. Sets {@link #entryDepth}
      * on reaching the entry array. Does not advance if more input is needed.
      */
-    private void skipUnit() {
+    private void skipUnitTrackingNesting() {
         int unit = text.at(position);
         if (inString) {
             if (unit == '\\' && text.needsMoreInput(position + 1)) {
@@ -252,7 +256,7 @@ final class JsonExportSplitter extends ExportSplitter {
         for (int previousPosition = -1;
                 probe.entryDepth == IN_ENVELOPE && previousPosition < probe.position && probe.position < end; ) {
             previousPosition = probe.position;
-            probe.skipUnit();
+            probe.skipUnitTrackingNesting();
             hasMessage |= probe.depth == 1
                     && !probe.inString
                     && text.at(previousPosition) == ':'
@@ -265,12 +269,12 @@ final class JsonExportSplitter extends ExportSplitter {
         // Parse the object's own fields. If it is incomplete or too long, cut it at the array and close the brackets:
         // invalid JSON would be parsed as text and pick up an element's time and level.
         ParsedLogEntry envelopeEntry =
-                scanValue(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
+                scanValue(text, from).ending == StopReason.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
                         ? parseRange(text, from, end)
                         : parseLine(compact(
                                 text.decode(from, probe.position) + (probe.depth > ENVELOPE_DEPTH_MAX ? "]}}" : "]}"),
                                 LogEntryBuilder.VALUE_CHARS_MAX));
-        boolean isLarge = (end - from) * text.unitBytes > LARGE_BYTES;
+        boolean isLarge = (end - from) * text.unitBytes > LARGE_OBJECT_BYTES;
         return envelopeEntry.level() == LogEntryLevel.UNKNOWN
                 && (isLarge || (envelopeEntry.timeNanos() == 0 && !hasMessage));
     }
@@ -280,7 +284,7 @@ final class JsonExportSplitter extends ExportSplitter {
     }
 
     /** Finds the end of a string, object or array. Checks just enough syntax to detect a truncated entry. */
-    private static Extent scanValue(EncodedText text, int from) {
+    private static ScanResult scanValue(EncodedText text, int from) {
         StringBuilder openBrackets = new StringBuilder();
         boolean quoted = false;
         // Start as if after a colon, where any value is allowed.
@@ -289,7 +293,7 @@ final class JsonExportSplitter extends ExportSplitter {
         for (int index = from; index < limit; index++) {
             int unit = text.at(index);
             if (quoted ? unit == '\n' : unit > ' ' && !mayFollow(previousUnit, unit, openBrackets)) {
-                return new Extent(index, Ending.MALFORMED);
+                return new ScanResult(index, StopReason.MALFORMED);
             }
             if (unit == '"') {
                 quoted = !quoted;
@@ -301,11 +305,11 @@ final class JsonExportSplitter extends ExportSplitter {
                 openBrackets.setLength(openBrackets.length() - 1);
             }
             if (!quoted && openBrackets.length() == 0) {
-                return new Extent(index + 1, Ending.COMPLETE);
+                return new ScanResult(index + 1, StopReason.COMPLETE);
             }
             previousUnit = unit > ' ' ? unit : previousUnit;
         }
-        return new Extent(limit, limit == text.length ? Ending.END_OF_CHUNK : Ending.TOO_LONG);
+        return new ScanResult(limit, limit == text.length ? StopReason.END_OF_CHUNK : StopReason.TOO_LONG);
     }
 
     /** Whether JSON syntax allows this code unit after the previous non-blank one, outside a string. */

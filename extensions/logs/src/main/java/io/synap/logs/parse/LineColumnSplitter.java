@@ -21,7 +21,7 @@ final class LineColumnSplitter {
         WORD
     }
 
-    static final int COUNT_MAX = 16;
+    static final int COLUMNS_MAX = 16;
 
     /** Brackets that are further apart are not one column. */
     private static final int BRACKETED_CHARS_MAX = 256;
@@ -29,11 +29,11 @@ final class LineColumnSplitter {
     private static final KeywordSet UNAMBIGUOUS_LEVELS = new KeywordSet("info debug warn notice");
 
     private final TimestampParser timestampParser;
-    private final int[] starts = new int[COUNT_MAX];
-    private final int[] ends = new int[COUNT_MAX];
-    private final Kind[] kinds = new Kind[COUNT_MAX];
+    private final int[] starts = new int[COLUMNS_MAX];
+    private final int[] ends = new int[COLUMNS_MAX];
+    private final Kind[] kinds = new Kind[COLUMNS_MAX];
     /** The parsed level of each LEVEL column. */
-    private final LogEntryLevel[] levels = new LogEntryLevel[COUNT_MAX];
+    private final LogEntryLevel[] levels = new LogEntryLevel[COLUMNS_MAX];
 
     private String line = "";
     private char separator;
@@ -43,7 +43,7 @@ final class LineColumnSplitter {
     private long timeNanos;
 
     /** Whether the first TIME column has both a year and a UTC offset, or is an epoch timestamp. */
-    private boolean isTimeExact;
+    private boolean hasYearAndOffset;
 
     private TimestampParser.Shape shape = TimestampParser.Shape.NO_DATE;
 
@@ -69,9 +69,9 @@ final class LineColumnSplitter {
     }
 
     /** Reads columns up to this index if necessary, and returns whether that column exists. */
-    boolean has(int index) {
+    boolean hasColumn(int index) {
         while (count <= index) {
-            if (count == COUNT_MAX || !(separator == ' ' ? readWhitespaceColumn() : readDelimitedColumn())) {
+            if (count == COLUMNS_MAX || !(separator == ' ' ? readWhitespaceColumn() : readDelimitedColumn())) {
                 return false;
             }
         }
@@ -79,13 +79,13 @@ final class LineColumnSplitter {
     }
 
     /** Whether the line has this column, and it is of this kind. */
-    boolean is(int index, Kind kind) {
-        return has(index) && kinds[index] == kind;
+    boolean hasColumnOfKind(int index, Kind kind) {
+        return hasColumn(index) && kinds[index] == kind;
     }
 
     /** Whether the line has this column, and it is this text. */
-    boolean is(int index, String text) {
-        return has(index) && length(index) == text.length() && line.startsWith(text, starts[index]);
+    boolean hasColumnWithText(int index, String text) {
+        return hasColumn(index) && length(index) == text.length() && line.startsWith(text, starts[index]);
     }
 
     Kind kind(int index) {
@@ -117,7 +117,7 @@ final class LineColumnSplitter {
     }
 
     /** The line after a column. */
-    String rest(int index) {
+    String textAfterColumn(int index) {
         int end = separator == ' ' ? ends[index] : line.indexOf(separator, ends[index]) + 1;
         return line.substring(CharScanner.blanksEnd(line, end));
     }
@@ -141,18 +141,18 @@ final class LineColumnSplitter {
                                 || CharScanner.isUpper(line.charAt(start + 1))
                                 || UNAMBIGUOUS_LEVELS.contains(line, start, end));
             case TAG, BRACKETED ->
-                processIdStart(start, end) > start || (kinds[index] == Kind.TAG && isClass(start, end));
+                processIdStart(start, end) > start || (kinds[index] == Kind.TAG && isQualifiedClassName(start, end));
             case TIME -> line.indexOf(':', start, end) < 0;
             case NUMBER, PUNCTUATION, NAME, WORD -> false;
         };
     }
 
     /** Whether a column is the name of a class with its package. */
-    boolean isClass(int index) {
-        return isClass(starts[index], ends[index]);
+    boolean isQualifiedClassName(int index) {
+        return isQualifiedClassName(starts[index], ends[index]);
     }
 
-    private boolean isClass(int from, int to) {
+    private boolean isQualifiedClassName(int from, int to) {
         boolean hasCapitalAfterDot = false;
         for (int i = from; i < to; i++) {
             char c = line.charAt(i);
@@ -175,7 +175,7 @@ final class LineColumnSplitter {
     }
 
     /** Copies the time, level, logger and thread from the first {@code columnCount} columns to the builder. */
-    void applyTo(LogEntryBuilder entryBuilder, int columnCount) {
+    void copyHeaderFieldsTo(LogEntryBuilder entryBuilder, int columnCount) {
         boolean hasLevel = false;
         for (int i = 0; i < columnCount; i++) {
             switch (kinds[i]) {
@@ -184,16 +184,17 @@ final class LineColumnSplitter {
                     // search.
                     entryBuilder.lacksDate |= i > 0
                             && entryBuilder.timeNanos == 0
-                            && !isTimeExact
+                            && !hasYearAndOffset
                             && shape == TimestampParser.Shape.NO_DATE;
-                    entryBuilder.time(timeNanos, isTimeExact);
+                    entryBuilder.time(timeNanos, hasYearAndOffset);
                 }
                 case LEVEL -> {
                     // A second level-like column can be a logger name, as in Envoy's "[info][config]". It replaces the
                     // first level only if it is unambiguous.
                     boolean isName = hasLevel
                             && (!isClearlyHeader(i)
-                                    || LogHeaderSearch.AMBIGUOUS.contains(line, starts[i] + 1, ends[i] - 1));
+                                    || LogHeaderSearch.AMBIGUOUS_LEVEL_WORDS.contains(
+                                            line, starts[i] + 1, ends[i] - 1));
                     entryBuilder.level(isName ? LogEntryLevel.UNKNOWN : levels[i]);
                     hasLevel = true;
                 }
@@ -239,7 +240,7 @@ final class LineColumnSplitter {
                 || (comma >= 0 && TraceIdExtractor.readPair(line, comma + 1, entryBuilder))) {
             return;
         }
-        if (isClass(from, to)) {
+        if (isQualifiedClassName(from, to)) {
             entryBuilder.logger = line.substring(from, to);
         } else if (entryBuilder.thread.isEmpty() && entryBuilder.logger.isEmpty() && !hasNoLetter(from, to)) {
             entryBuilder.thread = line.substring(from, to);
@@ -263,13 +264,13 @@ final class LineColumnSplitter {
         int timeEnd = readTimeColumn(start);
         if (timeEnd > 0) {
             scanPosition = timeEnd;
-            return add(start, scanPosition, Kind.TIME);
+            return appendColumn(start, scanPosition, Kind.TIME);
         }
         int close = closingBracket(start);
         // Adjacent brackets, as in "[a][b]", are separate columns.
         scanPosition =
                 close > start && CharScanner.at(line, close + 1) == '[' ? close + 1 : CharScanner.wordEnd(line, close);
-        return add(start, scanPosition, kindOf(start, scanPosition, close));
+        return appendColumn(start, scanPosition, classifyAndStoreLevel(start, scanPosition, close));
     }
 
     private boolean readDelimitedColumn() {
@@ -281,13 +282,16 @@ final class LineColumnSplitter {
         int end = trimmedEnd(start, separatorIndex);
         scanPosition = separatorIndex + 1;
         if (start == end) {
-            return add(start, end, Kind.PUNCTUATION);
+            return appendColumn(start, end, Kind.PUNCTUATION);
         }
-        return add(start, end, readTimeColumn(start) > 0 ? Kind.TIME : kindOf(start, end, closingBracket(start)));
+        return appendColumn(
+                start,
+                end,
+                readTimeColumn(start) > 0 ? Kind.TIME : classifyAndStoreLevel(start, end, closingBracket(start)));
     }
 
     /** Appends a column. Always returns true, which the callers return as "a column was read". */
-    private boolean add(int start, int end, Kind kind) {
+    private boolean appendColumn(int start, int end, Kind kind) {
         starts[count] = start;
         ends[count] = end;
         kinds[count++] = kind;
@@ -329,8 +333,8 @@ final class LineColumnSplitter {
             return -1;
         }
         if (timeNanos == 0) {
-            timeNanos = isEpoch ? EpochTime.nanos(line, from, timeEnd) : timestampParser.nanos();
-            isTimeExact = isEpoch || timestampParser.isExact();
+            timeNanos = isEpoch ? EpochTime.nanos(line, from, timeEnd) : timestampParser.resolveEpochNanos();
+            hasYearAndOffset = isEpoch || timestampParser.hasYearAndOffset();
             shape = isEpoch ? TimestampParser.Shape.NO_DATE : timestampParser.shape();
         }
         return end;
@@ -357,7 +361,7 @@ final class LineColumnSplitter {
      *
      * @param close the index of the bracket that closes the column's opening one; {@code start} if there is none
      */
-    private Kind kindOf(int start, int end, int close) {
+    private Kind classifyAndStoreLevel(int start, int end, int close) {
         char last = line.charAt(end - 1);
         boolean isBracketed = close > start && close < end;
         levels[count] = isBracketed

@@ -12,7 +12,9 @@ final class Log4jLayoutParser {
 
     /** Parses a Log4j-style header. Returns false and leaves the builder unchanged if the line has none. */
     static boolean read(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
-        return (line.is(0, Kind.TIME) || line.is(0, Kind.LEVEL) || line.is(0, Kind.BRACKETED))
+        return (line.hasColumnOfKind(0, Kind.TIME)
+                        || line.hasColumnOfKind(0, Kind.LEVEL)
+                        || line.hasColumnOfKind(0, Kind.BRACKETED))
                 && readHeader(line, entryBuilder);
     }
 
@@ -25,7 +27,7 @@ final class Log4jLayoutParser {
         boolean hasLevel = false;
         boolean hasBrackets = false;
         int springDashesIndex = -1;
-        for (int i = 0; i < LOG4J_COLUMNS_MAX && line.has(i); i++) {
+        for (int i = 0; i < LOG4J_COLUMNS_MAX && line.hasColumn(i); i++) {
             Kind kind = line.kind(i);
             if (kind == Kind.LEVEL && !hasLevel) {
                 hasLevel = true;
@@ -33,11 +35,11 @@ final class Log4jLayoutParser {
                 hasBrackets = true;
             } else if (kind == Kind.PUNCTUATION) {
                 // A dash after a bracketed column ends the header, unless a logger and another separator follow.
-                boolean isLast = hasLevel && line.kind(i - 1) == Kind.BRACKETED && line.is(i, "-");
-                if (isLast && !(line.is(i + 1, Kind.NAME) && isLogger(line, i + 1, springDashesIndex))) {
+                boolean isLast = hasLevel && line.kind(i - 1) == Kind.BRACKETED && line.hasColumnWithText(i, "-");
+                if (isLast && !(line.hasColumnOfKind(i + 1, Kind.NAME) && isLogger(line, i + 1, springDashesIndex))) {
                     return applyHeader(line, i, springDashesIndex, entryBuilder);
                 }
-                springDashesIndex = line.is(i, "---") ? i : springDashesIndex;
+                springDashesIndex = line.hasColumnWithText(i, "---") ? i : springDashesIndex;
                 if (line.firstChar(i) != '-') {
                     return false;
                 }
@@ -50,7 +52,7 @@ final class Log4jLayoutParser {
                         && (isLogger(line, i, springDashesIndex)
                                 ? applyHeader(line, i + 1, springDashesIndex, entryBuilder)
                                 : applyHeaderWithPairs(line, i, entryBuilder));
-            } else if (kind == Kind.NUMBER && hasLevel && !line.is(i + 1, "---")) {
+            } else if (kind == Kind.NUMBER && hasLevel && !line.hasColumnWithText(i + 1, "---")) {
                 return false;
             }
         }
@@ -66,7 +68,7 @@ final class Log4jLayoutParser {
         if (end == 0) {
             return false;
         }
-        line.applyTo(entryBuilder, loggerIndex);
+        line.copyHeaderFieldsTo(entryBuilder, loggerIndex);
         entryBuilder.setFormatIfAbsent("log4j");
         entryBuilder.logger = line.text(loggerIndex);
         entryBuilder.message = text.substring(end + 2);
@@ -77,13 +79,15 @@ final class Log4jLayoutParser {
 
     private static boolean isLogger(LineColumnSplitter line, int index, int springDashesIndex) {
         return springDashesIndex >= 0
-                ? line.is(index + 1, ":")
-                : line.is(index + 1, "-") || line.is(index + 1, "--") || line.is(index + 1, ":");
+                ? line.hasColumnWithText(index + 1, ":")
+                : line.hasColumnWithText(index + 1, "-")
+                        || line.hasColumnWithText(index + 1, "--")
+                        || line.hasColumnWithText(index + 1, ":");
     }
 
     private static boolean applyHeader(
             LineColumnSplitter line, int lastIndex, int springDashesIndex, LogEntryBuilder entryBuilder) {
-        line.applyTo(entryBuilder, lastIndex + 1);
+        line.copyHeaderFieldsTo(entryBuilder, lastIndex + 1);
         if (springDashesIndex > 0 && line.kind(springDashesIndex - 1) == Kind.NUMBER) {
             entryBuilder.field("pid", line.text(springDashesIndex - 1));
         }
@@ -99,7 +103,7 @@ final class Log4jLayoutParser {
                     .strip();
         }
         entryBuilder.setFormatIfAbsent(springDashesIndex > 0 ? "spring" : "log4j");
-        entryBuilder.message = line.rest(lastIndex);
+        entryBuilder.message = line.textAfterColumn(lastIndex);
         return true;
     }
 }

@@ -141,7 +141,7 @@ final class LogFormat {
             return timeLayout.nanos(line, from, timestampParser);
         }
         return timestampParser.scan(line, from) == to
-                ? timestampParser.nanos()
+                ? timestampParser.resolveEpochNanos()
                 : timestampParser.parse(line.substring(from, to));
     }
 
@@ -178,7 +178,9 @@ final class LogFormat {
                 String value = fields.get(source);
                 // Cap the joined length at twice the size of all fields. A definition that lists one field many times
                 // could otherwise multiply the line's size.
-                if (value != null && !value.isEmpty() && joined.length() + value.length() < 2 * fields.chars()) {
+                if (value != null
+                        && !value.isEmpty()
+                        && joined.length() + value.length() < 2 * fields.totalValueChars()) {
                     joined = joined.isEmpty() ? value : joined + " " + value;
                 }
             }

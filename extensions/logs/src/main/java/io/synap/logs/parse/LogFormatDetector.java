@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects each log line's format and parses the line into a {@link LogEntryBuilder}. Confined to one thread.
  *
- * <p>Parsing has three phases. {@link #open} removes an outer JSON or container wrapper. {@link #read} tries the known
+ * <p>Parsing has three phases. {@link #unwrapIntoBuilder} removes an outer JSON or container wrapper. {@link #parseFirstLine} tries the known
  * formats; other lines go to the {@link LogPrefixLearner}, under a key that describes how they start. {@link #finish}
  * runs after the whole batch, applies the learned layout and searches for a missing time or level.
  *
@@ -48,15 +48,15 @@ final class LogFormatDetector {
     }
 
     /** About how much heap the learned state uses. */
-    long bytes() {
+    long estimateHeapBytes() {
         return prefixLearner.bytes() + directives.bytes();
     }
 
     /** Creates the builder for a line, and parses its outer JSON or container wrapper if it has one. */
-    LogEntryBuilder open(String text) {
+    LogEntryBuilder unwrapIntoBuilder(String text) {
         // A byte order mark, or the record separator of a JSON text sequence (RFC 7464).
-        boolean hasMark = CharScanner.at(text, 0) == '\uFEFF' || text.startsWith("\036{");
-        String plain = CharScanner.withoutColours(hasMark ? text.substring(1) : text);
+        boolean hasBomOrRecordSeparator = CharScanner.at(text, 0) == '\uFEFF' || text.startsWith("\036{");
+        String plain = CharScanner.withoutColours(hasBomOrRecordSeparator ? text.substring(1) : text);
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
         entryBuilder.projectFormats = projectFormats;
         // A project's own line pattern takes precedence over unwrapping. The -1 means that no end of a leading
@@ -86,7 +86,7 @@ final class LogFormatDetector {
         return line.equals("{}")
                 || line.startsWith("{\"")
                 || (!lacksTime && timestampParser.scan(line, line.startsWith("[") ? 1 : 0) > 0)
-                || LogHeaderSearch.hasLateDate(line, timestampParser);
+                || LogHeaderSearch.hasTimestampAfterFirstColumn(line, timestampParser);
     }
 
     /** Whether the line starts an entry of this format, or of another one of the project. */
@@ -146,16 +146,16 @@ final class LogFormatDetector {
     }
 
     /** Parses the first line of an entry. A header whose layout is still being learned is left for {@link #finish}. */
-    void read(LogEntryBuilder entryBuilder) {
+    void parseFirstLine(LogEntryBuilder entryBuilder) {
         boolean isUnparsedLine = entryBuilder.isUnparsedLine();
         // The key stays -1 if the line needs no learned header.
         int lineStartKey = -1;
         boolean isUnknownFormat = !readKnownFormat(entryBuilder) && isUnparsedLine;
         // A message that a known format has extracted is checked for a second header only if it starts with a date.
         if (isUnknownFormat
-                ? columns.has(0)
+                ? columns.hasColumn(0)
                 : entryBuilder.multilineValues == null && startsWithDate(entryBuilder.message)) {
-            lineStartKey = LogPrefixLearner.key(columns);
+            lineStartKey = LogPrefixLearner.groupKeyOf(columns);
             entryBuilder.unknownLine = isUnknownFormat ? entryBuilder.message : "";
             // The keys up to LATE_TIME denote lines that start with neither a time nor a level. The search in finish
             // may still find a header.
@@ -163,15 +163,16 @@ final class LogFormatDetector {
                     lineStartKey <= LogPrefixLearner.LATE_TIME && entryBuilder.multilineValues == null;
             entryBuilder.isBare = lineStartKey == LogPrefixLearner.NO_TIME;
             // Do not treat "com.x.FooException: text" as a header, although its class looks like a logger name.
-            boolean isException = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
+            boolean isException =
+                    entryBuilder.isBare && MultilineDetector.startsWithExceptionClass(entryBuilder.message);
             // While the layout is still being learned, leave the header for finish. Otherwise strip it at once.
-            if (!isException && prefixLearner.learn(lineStartKey, columns)) {
+            if (!isException && prefixLearner.sampleIfStillLearning(lineStartKey, columns)) {
                 entryBuilder.headerKey = lineStartKey;
             } else if (!isException) {
                 readLearnedHeader(lineStartKey, entryBuilder);
             }
         }
-        prefixLearner.count(lineStartKey);
+        prefixLearner.recordEntry(lineStartKey);
     }
 
     private boolean startsWithDate(String message) {
@@ -179,7 +180,7 @@ final class LogFormatDetector {
             return false;
         }
         columns.reset(message, ' ');
-        return columns.is(0, Kind.TIME) && columns.shape() != TimestampParser.Shape.NO_DATE;
+        return columns.hasColumnOfKind(0, Kind.TIME) && columns.shape() != TimestampParser.Shape.NO_DATE;
     }
 
     /** Completes an entry, after header layouts have been learned from the whole batch. */
@@ -193,14 +194,15 @@ final class LogFormatDetector {
         if (entryBuilder.level == LogEntryLevel.UNKNOWN
                 && "[DEFINTW".indexOf(CharScanner.at(entryBuilder.message, 0)) >= 0) {
             columns.reset(entryBuilder.message, ' ');
-            columns.applyTo(entryBuilder, columns.is(0, Kind.LEVEL) && columns.isClearlyHeader(0) ? 1 : 0);
+            columns.copyHeaderFieldsTo(
+                    entryBuilder, columns.hasColumnOfKind(0, Kind.LEVEL) && columns.isClearlyHeader(0) ? 1 : 0);
         }
         // The level may only reflect stdout or stderr, so prefer a level or a failure found in the text.
         if (entryBuilder.isLevelFromOutputStream) {
             LogEntryLevel outputStreamLevel = entryBuilder.level;
             // The search sets the builder's level as a side effect, and returns 0 if it finds no header that ends in a
             // level.
-            if (LogHeaderSearch.findLevel(entryBuilder.message, entryBuilder) == 0) {
+            if (LogHeaderSearch.findAndSetLevel(entryBuilder.message, entryBuilder) == 0) {
                 entryBuilder.level = outputStreamLevel;
                 entryBuilder.level(MultilineDetector.levelOfFailure(entryBuilder.message));
             }
@@ -210,7 +212,7 @@ final class LogFormatDetector {
         LogEntryLevel failureLevel =
                 hadLevel ? LogEntryLevel.UNKNOWN : MultilineDetector.levelOfFailure(entryBuilder.message);
         if (!entryBuilder.hasSyntheticMessage && !(entryBuilder.isBare && failureLevel != LogEntryLevel.UNKNOWN)) {
-            searchMissingProperties(entryBuilder, failureLevel);
+            inferMissingHeaderFields(entryBuilder, failureLevel);
         }
         if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
             boolean hasTrace =
@@ -220,12 +222,12 @@ final class LogFormatDetector {
     }
 
     /** Searches the line for a level, request or timestamp that neither its format nor its learned header supplied. */
-    private void searchMissingProperties(LogEntryBuilder entryBuilder, LogEntryLevel failureLevel) {
+    private void inferMissingHeaderFields(LogEntryBuilder entryBuilder, LogEntryLevel failureLevel) {
         boolean isUnknownFormat = !entryBuilder.unknownLine.isEmpty();
         String line = isUnknownFormat ? entryBuilder.unknownLine : entryBuilder.message;
         int headerEnd = 0;
         if (entryBuilder.level == LogEntryLevel.UNKNOWN && (isUnknownFormat || failureLevel == LogEntryLevel.UNKNOWN)) {
-            headerEnd = LogHeaderSearch.findLevel(line, entryBuilder);
+            headerEnd = LogHeaderSearch.findAndSetLevel(line, entryBuilder);
         }
         boolean hasLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
         if (!(hasLevel && entryBuilder.isOneLine)
@@ -244,26 +246,26 @@ final class LogFormatDetector {
         // usual.
         boolean hasHeader = !entryBuilder.hasNoHeader
                 || entryBuilder.level != LogEntryLevel.UNKNOWN
-                || (!entryBuilder.isBare && prefixLearner.hasLateTimes());
+                || (!entryBuilder.isBare && prefixLearner.areLateTimesCommon());
         if (entryBuilder.timeNanos == 0) {
-            int timeEnd = LogHeaderSearch.findTime(line, entryBuilder, timestampParser);
+            int timeEnd = LogHeaderSearch.findAndSetTime(line, entryBuilder, timestampParser);
             hasHeader |= timeEnd > 0 && (entryBuilder.isBare || timestampParser.scan(line, 0) > 0);
             // If a level starts the line, a later timestamp may just be message text.
             boolean isTimeInMessage = !hasHeader || (timeEnd == 0 && !entryBuilder.hasNoHeader);
             entryBuilder.timeNanos = isTimeInMessage ? 0 : entryBuilder.timeNanos;
             if (timeEnd == 0 && line.contains("time")) {
-                entryBuilder.time(LogHeaderSearch.namedTime(line, timestampParser), /* isExact= */ true);
+                entryBuilder.time(LogHeaderSearch.parseTimeKeyNanos(line, timestampParser), /* isExact= */ true);
             }
             headerEnd = Math.max(headerEnd, timeEnd);
         } else {
             if (entryBuilder.lacksDate) {
-                LogHeaderSearch.findTime(line, entryBuilder, timestampParser);
+                LogHeaderSearch.findAndSetTime(line, entryBuilder, timestampParser);
             }
-            hasHeader |= prefixLearner.hasOnlyLateHeaders();
+            hasHeader |= prefixLearner.areLeadingHeadersRare();
             // Leave a failure message untrimmed, because stored patterns depend on it.
             headerEnd = failureLevel == LogEntryLevel.UNKNOWN ? headerEnd : 0;
         }
-        entryBuilder.hasNoHeader = !hasHeader && !LogHeaderSearch.hasLateDate(line, timestampParser);
+        entryBuilder.hasNoHeader = !hasHeader && !LogHeaderSearch.hasTimestampAfterFirstColumn(line, timestampParser);
         if (hasHeader && (entryBuilder.timeNanos != 0 || entryBuilder.level != LogEntryLevel.UNKNOWN)) {
             entryBuilder.setFormatIfAbsent(LogPrefixLayout.FORMAT);
             LogHeaderSearch.stripHeader(line, entryBuilder.isOneLine ? 0 : headerEnd, entryBuilder);
@@ -271,15 +273,15 @@ final class LogFormatDetector {
     }
 
     /** Drops the references to the last line. */
-    void clear() {
+    void releaseLastLine() {
         columns.reset("", ' ');
         matcher.clear();
-        timestampParser.clear();
+        timestampParser.releaseLastLine();
     }
 
     private void readLearnedHeader(int lineStartKey, LogEntryBuilder entryBuilder) {
         int lengthBeforeParsing = entryBuilder.message.length();
-        prefixLearner.read(lineStartKey, columns, entryBuilder);
+        prefixLearner.parseAndStripHeader(lineStartKey, columns, entryBuilder);
         if (entryBuilder.message.length() < lengthBeforeParsing && !readJsonOrLogfmt(entryBuilder)) {
             // zap appends its fields after a tab.
             int tab = entryBuilder.message.indexOf("\t{");
@@ -304,7 +306,7 @@ final class LogFormatDetector {
                     || (entryBuilder.isUnparsedLine() && directives.read(line, entryBuilder, timestampParser))) {
                 return true;
             }
-            if (!entryBuilder.isUnparsedLine() && isSentence(line)) {
+            if (!entryBuilder.isUnparsedLine() && startsLikePlainText(line)) {
                 return true;
             }
             // The kernel's audit log looks like logfmt.
@@ -318,24 +320,24 @@ final class LogFormatDetector {
             }
             if (JsonLineParser.read(line, 0, entryBuilder, timestampParser, /* takesMessage= */ true)
                     || (entryBuilder.isUnparsedLine()
-                            && applySyslog(SyslogMessage.ofProtocol(line, timestampParser), entryBuilder))) {
+                            && applySyslog(SyslogMessage.parseWireFormat(line, timestampParser), entryBuilder))) {
                 continue;
             }
             columns.reset(line, ' ');
-            if (columns.is(0, Kind.TIME)
+            if (columns.hasColumnOfKind(0, Kind.TIME)
                     && columns.shape() != TimestampParser.Shape.NO_DATE
                     && applySyslog(
-                            SyslogMessage.ofFile(line, timestampParser, columns.end(0), lastSyslogHost),
+                            SyslogMessage.parseFileFormat(line, timestampParser, columns.end(0), lastSyslogHost),
                             entryBuilder)) {
                 continue;
             }
             // Access logs have the highest volume, so try them before the built-in format table, unless the line may
             // start with a header instead of the client address.
             boolean mayHaveHeader = line.startsWith("[") || CharScanner.isUpper(CharScanner.at(line, 0));
-            boolean mayBeAccess = !columns.is(0, Kind.TIME);
-            if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
+            boolean mayBeAccessLog = !columns.hasColumnOfKind(0, Kind.TIME);
+            if ((mayBeAccessLog && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
                     || readDefinedFormat(
-                            LogFormatTable.FORMATS, mayBeAccess ? -1 : leadingTimestampEnd(line), entryBuilder)) {
+                            LogFormatTable.FORMATS, mayBeAccessLog ? -1 : leadingTimestampEnd(line), entryBuilder)) {
                 return true;
             }
             if (Log4jLayoutParser.read(columns, entryBuilder)) {
@@ -343,7 +345,7 @@ final class LogFormatDetector {
                 return true;
             }
             // A depth above 0 means that an outer format has matched, so the line counts as known.
-            return (mayBeAccess && mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
+            return (mayBeAccessLog && mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
                     || depth > 0;
         }
         return true;
@@ -353,7 +355,7 @@ final class LogFormatDetector {
      * Whether the message is a single word or starts with two plain words. No nested format starts that way, so
      * detection can stop early.
      */
-    private static boolean isSentence(String message) {
+    private static boolean startsLikePlainText(String message) {
         int first = CharScanner.lettersEnd(message, 0);
         if (first == 0 || CharScanner.at(message, first) != ' ') {
             return first == message.length();
@@ -378,7 +380,7 @@ final class LogFormatDetector {
         entryBuilder.message = syslog.message().stripLeading();
         entryBuilder.logger = syslog.app();
         if (!syslog.time().isEmpty()) {
-            entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
+            entryBuilder.time(timestampParser.resolveEpochNanos(), timestampParser.hasYearAndOffset());
         }
         if (syslog.priority() >= 0) {
             entryBuilder.syslogSeverity(syslog.priority() % SYSLOG_SEVERITIES);
@@ -386,7 +388,7 @@ final class LogFormatDetector {
         } else if (syslog.app().startsWith("%") || syslog.app().contains(" ") || isTagLevel) {
             // Without a priority, look for the level in the tag: Cisco embeds it (%LINK-3-UPDOWN), BusyBox writes it
             // before the program name, and some programs write only the level.
-            LogHeaderSearch.findLevel(syslog.app() + ":", entryBuilder);
+            LogHeaderSearch.findAndSetLevel(syslog.app() + ":", entryBuilder);
         }
         entryBuilder.fieldIfPresent("host", syslog.host());
         entryBuilder.fieldIfPresent("app", syslog.app());

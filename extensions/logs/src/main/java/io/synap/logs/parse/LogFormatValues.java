@@ -30,7 +30,8 @@ final class LogFormatValues {
     void time(String line, int from, int to) {
         long nanos = format.nanos(line, from, to, times);
         // A continuation line does not replace the first line's timestamp.
-        entryBuilder.time(nanos, entryBuilder.multilineValues == null && (times.isExact() || !format.isBuiltIn));
+        entryBuilder.time(
+                nanos, entryBuilder.multilineValues == null && (times.hasYearAndOffset() || !format.isBuiltIn));
     }
 
     void put(String name, String value) {

@@ -24,7 +24,7 @@ final class LogHeaderSearch {
     private static final KeywordSet FACILITIES =
             new KeywordSet("kern user mail daemon auth authpriv syslog cron local");
     /** Words that denote a level only when they form a whole column. */
-    static final KeywordSet AMBIGUOUS = new KeywordSet("log config note fine alert verbose silly");
+    static final KeywordSet AMBIGUOUS_LEVEL_WORDS = new KeywordSet("log config note fine alert verbose silly");
 
     /** The layouts that {@link TimestampParser} does not detect. They are tried only at the start of a line. */
     private static final TimeLayout[] RARE_LAYOUTS = {
@@ -40,7 +40,7 @@ final class LogHeaderSearch {
      * Sets the builder's time from the line's first timestamp. Returns its end, or 0 if there is none or message text
      * precedes it.
      */
-    static int findTime(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
+    static int findAndSetTime(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
         int textStart = line.startsWith("[") ? 1 : 0;
         int digitsEnd = CharScanner.digitsEnd(line, textStart);
         // Every rare layout starts with one to four digits that no space, dot or comma follows.
@@ -62,7 +62,7 @@ final class LogHeaderSearch {
             boolean hasDate = timestampParser.shape() != TimestampParser.Shape.NO_DATE;
             // A timestamp with a date counts anywhere; a bare time of day only near the start of the line.
             if (end > 0 && (hasDate || (plainWordsBefore < 2 && at < DATE_CHARS_MAX && isTimeOfDay(line, at, end)))) {
-                entryBuilder.time(timestampParser.nanos(), /* isExact= */ true);
+                entryBuilder.time(timestampParser.resolveEpochNanos(), /* isExact= */ true);
                 return plainWordsBefore < 2 ? end : 0;
             }
             // A number near the start counts as an epoch timestamp if it denotes a recent time.
@@ -83,8 +83,8 @@ final class LogHeaderSearch {
      * Whether a full timestamp is the second, third or fourth column, and the columns before it look like header fields
      * rather than keys or prose.
      */
-    static boolean hasLateDate(String line, TimestampParser timestampParser) {
-        if (CharScanner.at(line, 0) <= ' ' || !LogPrefixLearner.showsTime(line)) {
+    static boolean hasTimestampAfterFirstColumn(String line, TimestampParser timestampParser) {
+        if (CharScanner.at(line, 0) <= ' ' || !LogPrefixLearner.hasTimeOfDayNearStart(line)) {
             return false;
         }
         for (int at = 0, column = 1; column < PLAIN_WORDS_MAX && CharScanner.at(line, at) > ' '; column++) {
@@ -103,7 +103,7 @@ final class LogHeaderSearch {
     }
 
     /** Returns the value of a time or timestamp key anywhere in the line; 0 if there is none. */
-    static long namedTime(String line, TimestampParser timestampParser) {
+    static long parseTimeKeyNanos(String line, TimestampParser timestampParser) {
         for (String key : TIME_KEYS) {
             int at = line.indexOf(key);
             int valueStart = at + key.length();
@@ -111,7 +111,7 @@ final class LogHeaderSearch {
                     && " \t\",;|".indexOf(line.charAt(at - 1)) >= 0
                     && timestampParser.scan(line, line.startsWith("\"", valueStart) ? valueStart + 1 : valueStart) > 0
                     && timestampParser.shape() != TimestampParser.Shape.NO_DATE) {
-                return timestampParser.nanos();
+                return timestampParser.resolveEpochNanos();
             }
         }
         return 0;
@@ -129,7 +129,7 @@ final class LogHeaderSearch {
      * level word if no plain word precedes it, so that the header can be cut there. Otherwise returns 0, even if a
      * level was set.
      */
-    static int findLevel(String line, LogEntryBuilder entryBuilder) {
+    static int findAndSetLevel(String line, LogEntryBuilder entryBuilder) {
         int limit = Math.min(line.length(), HEADER_CHARS_MAX);
         int plainWordsBefore = 0;
         for (int at = 0; at < limit && plainWordsBefore < PLAIN_WORDS_MAX; at++) {
@@ -228,13 +228,16 @@ final class LogHeaderSearch {
             return isUpper && plainWordsBefore <= 1 && (isEnclosed || leads || isColumn);
         }
         // Words that are also ordinary English, such as "config" or "success", count only before any plain word.
-        if (AMBIGUOUS.contains(line, from, to) || LogEntryLevel.ofWord(line, from, to) == LogEntryLevel.UNKNOWN) {
+        if (AMBIGUOUS_LEVEL_WORDS.contains(line, from, to)
+                || LogEntryLevel.ofWord(line, from, to) == LogEntryLevel.UNKNOWN) {
             // ALERT after another word, as in "SERVICE ALERT:", is message text.
             boolean isSeparateWord = before == ' '
                     && !(CharScanner.isLetter(nonBlankBefore) && line.startsWith("ALERT", from))
                     && (after == ' ' || after == ':' || after == '[');
             return plainWordsBefore == 0
-                    && (isUpper ? isEnclosed || isSeparateWord : isEnclosed && !AMBIGUOUS.contains(line, from, to));
+                    && (isUpper
+                            ? isEnclosed || isSeparateWord
+                            : isEnclosed && !AMBIGUOUS_LEVEL_WORDS.contains(line, from, to));
         }
         if (isEnclosed) {
             return plainWordsBefore <= 2;
@@ -300,7 +303,7 @@ final class LogHeaderSearch {
 
         private int voteMargin;
         private boolean hasInfo;
-        private boolean hasOther;
+        private boolean hasNonInfoLevel;
         /** The character confirmed by the latest sample; 0 if there is none. */
         private char learnedDelimiter;
 
@@ -320,15 +323,15 @@ final class LogHeaderSearch {
             if (start >= 0 && before == majorityCandidate) {
                 boolean isInfo = levelAt(line, start) == LogEntryLevel.INFO;
                 hasInfo |= isInfo;
-                hasOther |= !isInfo;
+                hasNonInfoLevel |= !isInfo;
             }
             if (lines >= LINES_MIN) {
                 // Require both INFO and another level, and a vote margin of at least 75 % of the sampled lines.
-                learnedDelimiter = hasInfo && hasOther && voteMargin * 4 >= lines * 3 ? majorityCandidate : 0;
+                learnedDelimiter = hasInfo && hasNonInfoLevel && voteMargin * 4 >= lines * 3 ? majorityCandidate : 0;
             }
         }
 
-        LogEntryLevel level(String line) {
+        LogEntryLevel levelAtLearnedPosition(String line) {
             int start = learnedDelimiter == 0 ? -1 : firstLevelWordStart(line);
             return start >= 0 && delimiterBefore(line, start) == learnedDelimiter
                     ? levelAt(line, start)
@@ -353,7 +356,7 @@ final class LogHeaderSearch {
                         && !CharScanner.isDigit(CharScanner.at(line, end));
                 if ((isLetterAlone || end - at > 2)
                         && LogEntryLevel.ofWord(line, at, end) != LogEntryLevel.UNKNOWN
-                        && !AMBIGUOUS.contains(line, at, end)) {
+                        && !AMBIGUOUS_LEVEL_WORDS.contains(line, at, end)) {
                     return at;
                 }
                 at = end;

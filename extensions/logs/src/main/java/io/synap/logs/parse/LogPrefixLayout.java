@@ -26,33 +26,35 @@ record LogPrefixLayout(char separator, int columns, char closing) {
             line.reset(entryBuilder.message, separator);
         }
         int count = closing == ' ' || closing == separator ? columns : untilClosing(line);
-        if (count == 0 || !line.has(count - 1)) {
+        if (count == 0 || !line.hasColumn(count - 1)) {
             // The layout does not fit. Still use a leading time and a level that follows it.
-            line.applyTo(entryBuilder, line.is(0, Kind.TIME) ? line.is(1, Kind.LEVEL) ? 2 : 1 : 0);
+            line.copyHeaderFieldsTo(
+                    entryBuilder, line.hasColumnOfKind(0, Kind.TIME) ? line.hasColumnOfKind(1, Kind.LEVEL) ? 2 : 1 : 0);
             entryBuilder.setFormatIfAbsent(entryBuilder.timeNanos == 0 ? ParsedLogEntry.UNPARSED : FORMAT);
             return;
         }
-        line.applyTo(entryBuilder, count);
+        line.copyHeaderFieldsTo(entryBuilder, count);
         if (separator == ' '
                 && entryBuilder.logger.isEmpty()
                 && entryBuilder.level != LogEntryLevel.UNKNOWN
-                && line.has(count + 1)
-                && line.isClass(count)) {
+                && line.hasColumn(count + 1)
+                && line.isQualifiedClassName(count)) {
             entryBuilder.logger = line.text(count++);
         }
         boolean isGoFormat = count == 1 && line.kind(0) == Kind.TIME && line.shape() == TimestampParser.Shape.SLASHES;
         entryBuilder.setFormatIfAbsent(isGoFormat ? "go" : FORMAT);
-        entryBuilder.message = line.rest(count - 1);
+        entryBuilder.message = line.textAfterColumn(count - 1);
         if (entryBuilder.message.isEmpty()
-                && line.is(count - 1, Kind.BRACKETED)
+                && line.hasColumnOfKind(count - 1, Kind.BRACKETED)
                 && line.text(count - 1).contains(" ")) {
             // Some layouts have the message in brackets too.
             entryBuilder.message = line.text(count - 1);
         }
-        if (closing != ' ' && closing == separator && line.has(count)) {
+        if (closing != ' ' && closing == separator && line.hasColumn(count)) {
             entryBuilder.message = line.text(count);
-            entryBuilder.logger =
-                    line.has(count + 1) && line.isClass(count + 1) ? line.text(count + 1) : entryBuilder.logger;
+            entryBuilder.logger = line.hasColumn(count + 1) && line.isQualifiedClassName(count + 1)
+                    ? line.text(count + 1)
+                    : entryBuilder.logger;
         }
     }
 
@@ -61,7 +63,7 @@ record LogPrefixLayout(char separator, int columns, char closing) {
      * Without that character, the last column is left out.
      */
     private int untilClosing(LineColumnSplitter line) {
-        for (int i = columns - 1; i < columns + TAG_BLANKS_MAX && line.has(i); i++) {
+        for (int i = columns - 1; i < columns + TAG_BLANKS_MAX && line.hasColumn(i); i++) {
             if (line.lastChar(i) == closing) {
                 return i + 1;
             }

@@ -29,7 +29,7 @@ final class LogPrefixLearner {
     private static final int LEVEL_FIRST = 2;
     private static final int LEVEL_AND_TIME = 3;
     private static final int TIME_FIRST = 4;
-    private static final int KEYS = TIME_FIRST + 2 * TimestampParser.Shape.values().length;
+    private static final int GROUP_KEY_COUNT = TIME_FIRST + 2 * TimestampParser.Shape.values().length;
 
     /** A time that stands further from the start of a line is part of the message. */
     private static final int TIME_INDEX_MAX = 128;
@@ -37,7 +37,7 @@ final class LogPrefixLearner {
     private static final int RECENT_ENTRIES_MAX = 1_024;
 
     /** After this many consecutive lines without the expected level, the layout is relearned. */
-    private static final int MISSES_MAX = 100;
+    private static final int LINES_WITHOUT_LEVEL_MAX = 100;
 
     private static final int GROUP_BYTES = 128;
     private static final int RADIX = Character.MAX_RADIX;
@@ -63,17 +63,17 @@ final class LogPrefixLearner {
         private @Nullable LogPrefixStatistics prefixStatistics;
 
         /** Whether the final layout has a level column. */
-        private boolean hadLevel;
+        private boolean hasLevelColumn;
 
         private int consecutiveLinesWithoutLevel;
 
         LogPrefixLayout refreshLayout() {
             // After a restart, keep the saved layout until the current sample is larger than the saved one.
             if (prefixStatistics != null && prefixStatistics.lines() > lines) {
-                layout = prefixStatistics.learn();
+                layout = prefixStatistics.inferLayout();
                 lines = prefixStatistics.lines();
                 if (lines == SAMPLE_LINES) {
-                    hadLevel = prefixStatistics.hasLevel(layout.columns());
+                    hasLevelColumn = prefixStatistics.hasLevel(layout.columns());
                     prefixStatistics = null;
                 }
             }
@@ -83,16 +83,16 @@ final class LogPrefixLearner {
 
     private final Map<Integer, Group> groups = new TreeMap<>();
     /** The number of recent entries. The next two fields count those with the keys NO_TIME and LATE_TIME. */
-    private int entries;
+    private int recentEntries;
 
-    private int withoutTime;
-    private int withLateTime;
+    private int entriesWithoutTime;
+    private int entriesWithLateTime;
 
     /** @param saved the result of {@link #save}; malformed state is relearned */
     LogPrefixLearner(String saved) {
-        entries = decodeDigits(saved, 0, 2);
-        withoutTime = decodeDigits(saved, 2, 2);
-        withLateTime = decodeDigits(saved, 4, 2);
+        recentEntries = decodeDigits(saved, 0, 2);
+        entriesWithoutTime = decodeDigits(saved, 2, 2);
+        entriesWithLateTime = decodeDigits(saved, 4, 2);
         for (int i = SAVED_COUNTERS_CHARS; i + SAVED_GROUP_CHARS <= saved.length(); i += SAVED_GROUP_CHARS) {
             Group group = new Group();
             char separator = DELIMITERS.charAt(decodeDigits(saved, i + 1, 1) % SEPARATOR_COUNT);
@@ -101,15 +101,16 @@ final class LogPrefixLearner {
             group.layout = new LogPrefixLayout(
                     separator, columns, columns > 0 && (separator == ' ' || closing == separator) ? closing : ' ');
             group.lines = Math.min(decodeDigits(saved, i + 4, 2), SAMPLE_LINES);
-            group.hadLevel = decodeDigits(saved, i + 6, 1) == 1;
-            groups.put(decodeDigits(saved, i, 1) % KEYS, group);
+            group.hasLevelColumn = decodeDigits(saved, i + 6, 1) == 1;
+            groups.put(decodeDigits(saved, i, 1) % GROUP_KEY_COUNT, group);
         }
     }
 
     /** Serializes the state in base 36: six characters of counters, plus seven for each of up to 26 groups. */
     String save() {
-        StringBuilder saved = new StringBuilder(
-                encodeTwoDigits(entries) + encodeTwoDigits(withoutTime) + encodeTwoDigits(withLateTime));
+        StringBuilder saved = new StringBuilder(encodeTwoDigits(recentEntries)
+                + encodeTwoDigits(entriesWithoutTime)
+                + encodeTwoDigits(entriesWithLateTime));
         groups.forEach((key, group) -> {
             LogPrefixLayout layout = group.refreshLayout();
             saved.append(Character.forDigit(key, RADIX))
@@ -117,7 +118,7 @@ final class LogPrefixLearner {
                     .append(Character.forDigit(layout.columns(), RADIX))
                     .append(DELIMITERS.indexOf(layout.closing()))
                     .append(encodeTwoDigits(group.lines))
-                    .append(group.hadLevel ? 1 : 0);
+                    .append(group.hasLevelColumn ? 1 : 0);
         });
         return saved.toString();
     }
@@ -142,18 +143,20 @@ final class LogPrefixLearner {
     }
 
     @SuppressWarnings("EnumOrdinal") // The keys are saved, so shapes are only added at the end.
-    static int key(LineColumnSplitter line) {
-        boolean startsWithLevel = line.is(0, Kind.LEVEL);
-        if (line.is(startsWithLevel ? 1 : 0, Kind.TIME)) {
+    static int groupKeyOf(LineColumnSplitter line) {
+        boolean startsWithLevel = line.hasColumnOfKind(0, Kind.LEVEL);
+        if (line.hasColumnOfKind(startsWithLevel ? 1 : 0, Kind.TIME)) {
             return startsWithLevel
                     ? LEVEL_AND_TIME
                     : TIME_FIRST + 2 * line.shape().ordinal() + (line.firstChar(0) == '[' ? 1 : 0);
         }
-        return startsWithLevel && line.isClearlyHeader(0) ? LEVEL_FIRST : showsTime(line.line()) ? LATE_TIME : NO_TIME;
+        return startsWithLevel && line.isClearlyHeader(0)
+                ? LEVEL_FIRST
+                : hasTimeOfDayNearStart(line.line()) ? LATE_TIME : NO_TIME;
     }
 
     /** Whether an HH:MM:SS time appears near the start of the line. */
-    static boolean showsTime(String line) {
+    static boolean hasTimeOfDayNearStart(String line) {
         int end = Math.clamp(line.length() - 3, 0, TIME_INDEX_MAX);
         for (int i = line.indexOf(':', 0, end); i >= 0; i = line.indexOf(':', i + 1, end)) {
             if (i > 0
@@ -171,13 +174,13 @@ final class LogPrefixLearner {
      *
      * @param key the entry's group key; -1 if it needs no learned header
      */
-    void count(int key) {
-        withoutTime += key == NO_TIME ? 1 : 0;
-        withLateTime += key == LATE_TIME ? 1 : 0;
-        if (++entries >= RECENT_ENTRIES_MAX) {
-            entries /= 2;
-            withoutTime /= 2;
-            withLateTime /= 2;
+    void recordEntry(int key) {
+        entriesWithoutTime += key == NO_TIME ? 1 : 0;
+        entriesWithLateTime += key == LATE_TIME ? 1 : 0;
+        if (++recentEntries >= RECENT_ENTRIES_MAX) {
+            recentEntries /= 2;
+            entriesWithoutTime /= 2;
+            entriesWithLateTime /= 2;
         }
     }
 
@@ -185,17 +188,18 @@ final class LogPrefixLearner {
      * Whether times after the first column are usual enough to be header fields rather than message text. Such lines
      * must outnumber those with a regular header, and be at least a quarter as many as those without a time.
      */
-    boolean hasLateTimes() {
-        return withLateTime > entries - withoutTime - withLateTime && withLateTime * 4 >= withoutTime;
+    boolean areLateTimesCommon() {
+        return entriesWithLateTime > recentEntries - entriesWithoutTime - entriesWithLateTime
+                && entriesWithLateTime * 4 >= entriesWithoutTime;
     }
 
     /** Whether fewer than 1 in 16 recent entries have a known format or start with a time or a level. */
-    boolean hasOnlyLateHeaders() {
-        return (withoutTime + withLateTime) * 16 > entries * 15;
+    boolean areLeadingHeadersRare() {
+        return (entriesWithoutTime + entriesWithLateTime) * 16 > recentEntries * 15;
     }
 
     /** Samples a line. Returns false if its group's layout is already final. */
-    boolean learn(int key, LineColumnSplitter line) {
+    boolean sampleIfStillLearning(int key, LineColumnSplitter line) {
         Group group = groups.computeIfAbsent(key, _ -> new Group());
         if (group.lines == SAMPLE_LINES) {
             return false;
@@ -203,7 +207,7 @@ final class LogPrefixLearner {
         LogPrefixStatistics prefixStatistics =
                 group.prefixStatistics == null ? new LogPrefixStatistics() : group.prefixStatistics;
         group.prefixStatistics = prefixStatistics;
-        prefixStatistics.add(line);
+        prefixStatistics.sampleLine(line);
         if (prefixStatistics.lines() == SAMPLE_LINES) {
             group.refreshLayout();
         }
@@ -211,21 +215,21 @@ final class LogPrefixLearner {
     }
 
     /** Parses and strips the header from the builder's message. */
-    void read(int key, LineColumnSplitter line, LogEntryBuilder entryBuilder) {
+    void parseAndStripHeader(int key, LineColumnSplitter line, LogEntryBuilder entryBuilder) {
         // If most lines have no timestamp, a late timestamp is part of the message.
-        int effectiveKey = key == LATE_TIME && withLateTime < withoutTime ? NO_TIME : key;
+        int effectiveKey = key == LATE_TIME && entriesWithLateTime < entriesWithoutTime ? NO_TIME : key;
         Group group = groups.get(effectiveKey);
         // If under a quarter of the lines lack a timestamp, those are banners and similar headerless lines.
-        if (group == null || (effectiveKey == NO_TIME && withoutTime * 4 < entries)) {
+        if (group == null || (effectiveKey == NO_TIME && entriesWithoutTime * 4 < recentEntries)) {
             return;
         }
         group.refreshLayout().read(line, entryBuilder);
-        group.consecutiveLinesWithoutLevel = group.hadLevel && entryBuilder.level == LogEntryLevel.UNKNOWN
+        group.consecutiveLinesWithoutLevel = group.hasLevelColumn && entryBuilder.level == LogEntryLevel.UNKNOWN
                 ? group.consecutiveLinesWithoutLevel + 1
                 : 0;
-        if (group.consecutiveLinesWithoutLevel == MISSES_MAX) {
+        if (group.consecutiveLinesWithoutLevel == LINES_WITHOUT_LEVEL_MAX) {
             group.lines = 0;
-            group.hadLevel = false;
+            group.hasLevelColumn = false;
         }
     }
 }

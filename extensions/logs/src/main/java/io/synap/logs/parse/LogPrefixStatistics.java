@@ -21,7 +21,7 @@ final class LogPrefixStatistics {
     private static final int FIELDS_MAX = 8;
 
     /** The most consecutive word columns that can lie inside a header. */
-    private static final int WORDS_MAX = 3;
+    private static final int HEADER_WORD_COLUMNS_MAX = 3;
 
     private static final int SAMPLE_LINES_MIN = 16;
     private static final double DOMINANT_RATIO = 0.95;
@@ -30,7 +30,7 @@ final class LogPrefixStatistics {
 
     /** One column's line counts, by feature. */
     private static final class ColumnCounts {
-        private final short[] kinds = new short[Kind.values().length];
+        private final short[] lineCountsByKind = new short[Kind.values().length];
         private int lines;
 
         /**
@@ -39,34 +39,34 @@ final class LogPrefixStatistics {
         private int clearlyHeaderLines;
 
         private int openingQuoteLines;
-        private int dashes;
+        private int dashLines;
         /** The lines with a dash in this column or one of the next few. */
-        private int nearDashes;
+        private int linesWithNearbyDash;
         /** The Boyer-Moore majority vote candidate: the hash of the column's dominant text. */
         private int majorityCandidate;
 
         private int voteMargin;
 
         @SuppressWarnings("EnumOrdinal") // An EnumMap would take several times the memory.
-        void add(LineColumnSplitter line, int index) {
+        void sampleLine(LineColumnSplitter line, int index) {
             lines++;
-            kinds[line.kind(index).ordinal()]++;
+            lineCountsByKind[line.kind(index).ordinal()]++;
             clearlyHeaderLines += line.isClearlyHeader(index) ? 1 : 0;
             String text = line.text(index);
             openingQuoteLines += text.lastIndexOf('"') == 0 ? 1 : 0;
-            dashes += text.equals("-") ? 1 : 0;
+            dashLines += text.equals("-") ? 1 : 0;
             boolean isDashNear = false;
             for (int i = index; i <= index + LogPrefixLayout.TAG_BLANKS_MAX; i++) {
-                isDashNear |= line.is(i, "-");
+                isDashNear |= line.hasColumnWithText(i, "-");
             }
-            nearDashes += isDashNear ? 1 : 0;
+            linesWithNearbyDash += isDashNear ? 1 : 0;
             majorityCandidate = voteMargin == 0 ? text.hashCode() : majorityCandidate;
             voteMargin += majorityCandidate == text.hashCode() ? 1 : -1;
         }
 
         @SuppressWarnings("EnumOrdinal") // an array is smaller than an EnumMap
         int linesOfKind(Kind kind) {
-            return kinds[kind.ordinal()];
+            return lineCountsByKind[kind.ordinal()];
         }
     }
 
@@ -79,7 +79,7 @@ final class LogPrefixStatistics {
 
     private int lines;
     /** The number of lines in which a separator directly follows a leading time or level. */
-    private int evidentlySeparated;
+    private int linesWithLeadingFieldSeparator;
 
     LogPrefixStatistics() {
         for (int i = 0; i < columns.length; i++) {
@@ -96,10 +96,10 @@ final class LogPrefixStatistics {
         return Arrays.stream(columns).limit(count).anyMatch(column -> isDominant(column.linesOfKind(Kind.LEVEL)));
     }
 
-    void add(LineColumnSplitter line) {
+    void sampleLine(LineColumnSplitter line) {
         lines++;
-        for (int i = 0; i < COLUMNS_MAX && line.has(i); i++) {
-            columns[i].add(line, i);
+        for (int i = 0; i < COLUMNS_MAX && line.hasColumn(i); i++) {
+            columns[i].sampleLine(line, i);
         }
         String text = line.line();
         for (int i = 0; i < linesBySeparatorCount.length; i++) {
@@ -108,9 +108,9 @@ final class LogPrefixStatistics {
             }
             countWords(text, SEPARATORS.charAt(i), words[i]);
         }
-        if (line.is(0, Kind.TIME) || line.is(0, Kind.LEVEL)) {
+        if (line.hasColumnOfKind(0, Kind.TIME) || line.hasColumnOfKind(0, Kind.LEVEL)) {
             int end = line.end(0);
-            evidentlySeparated +=
+            linesWithLeadingFieldSeparator +=
                     SEPARATORS.indexOf(CharScanner.at(text, CharScanner.at(text, end) == ' ' ? end + 1 : end)) >= 0
                             ? 1
                             : 0;
@@ -161,9 +161,10 @@ final class LogPrefixStatistics {
      * Infers the layout: the separator, the number of header columns, and the character that closes the header (a space
      * for none). Prefers a bar- or tab-delimited layout if nearly all lines have at least two such separators.
      */
-    LogPrefixLayout learn() {
+    LogPrefixLayout inferLayout() {
         for (int i = 0;
-                i < linesBySeparatorCount.length && (lines >= SAMPLE_LINES_MIN || isDominant(evidentlySeparated));
+                i < linesBySeparatorCount.length
+                        && (lines >= SAMPLE_LINES_MIN || isDominant(linesWithLeadingFieldSeparator));
                 i++) {
             for (int count = FIELDS_MAX; count >= 2; count--) {
                 if (linesBySeparatorCount[i][count] >= lines * SEPARATOR_RATIO_MIN) {
@@ -177,15 +178,15 @@ final class LogPrefixStatistics {
         boolean endsWithDash = header.closing() == ' '
                 && count > 0
                 && count < COLUMNS_MAX
-                && isDominant(columns[count].nearDashes)
-                && (varies(count) || isDominant(columns[count].linesOfKind(Kind.NAME)));
+                && isDominant(columns[count].linesWithNearbyDash)
+                && (columnTextVaries(count) || isDominant(columns[count].linesOfKind(Kind.NAME)));
         return endsWithDash ? new LogPrefixLayout(' ', count + 1, '-') : header;
     }
 
     /** The header ends with the last column that is almost never a word. A few words, such as a host, can stand before it. */
     private LogPrefixLayout inferWhitespaceLayout() {
         LogPrefixLayout header = LogPrefixLayout.NONE;
-        int skippedColumnsMax = WORDS_MAX;
+        int skippedColumnsMax = HEADER_WORD_COLUMNS_MAX;
         boolean hasLevel = false;
         for (int index = 0; index < COLUMNS_MAX && index - header.columns() <= skippedColumnsMax; index++) {
             ColumnCounts column = columns[index];
@@ -199,7 +200,7 @@ final class LogPrefixStatistics {
                     ? isDominant(column.linesOfKind(Kind.PUNCTUATION))
                     : isHeaderColumn(index, header.columns(), isTag, hasLevel)) {
                 header = new LogPrefixLayout(
-                        ' ', index + 1, isTag ? ':' : isDominant(column.dashes) && index > 0 ? '-' : ' ');
+                        ' ', index + 1, isTag ? ':' : isDominant(column.dashLines) && index > 0 ? '-' : ' ');
                 hasLevel |= isDominant(column.linesOfKind(Kind.LEVEL));
                 // After a tag only punctuation can extend the header, and after the level at most one word can
                 // intervene.
@@ -212,9 +213,9 @@ final class LogPrefixStatistics {
     /**
      * Whether a column belongs to the header.
      *
-     * @param accepted the number of header columns accepted so far
+     * @param headerColumnCount the number of header columns accepted so far
      */
-    private boolean isHeaderColumn(int index, int accepted, boolean isTag, boolean hasLevel) {
+    private boolean isHeaderColumn(int index, int headerColumnCount, boolean isTag, boolean hasLevel) {
         ColumnCounts column = columns[index];
         boolean isClearlyHeader = column.clearlyHeaderLines * 3 >= lines;
         int words = column.linesOfKind(Kind.WORD)
@@ -228,34 +229,38 @@ final class LogPrefixStatistics {
         if (column.linesOfKind(Kind.NUMBER) * 2 > lines) {
             // A numeric column counts only if it directly extends the header before the level. Leaving it in the
             // message is harmless, because it is masked as a variable.
-            return index == accepted && !hasLevel;
+            return index == headerColumnCount && !hasLevel;
         }
         if (isClearlyHeader) {
             // An epoch timestamp can also be message text. If words separate it from the header, reject it after a
             // sentence start, after the level, or as a second time that no level follows.
-            boolean isSentence = accepted == 0 && columns[0].linesOfKind(Kind.WORD) * 2 > lines && !varies(index);
+            boolean isSentence =
+                    headerColumnCount == 0 && columns[0].linesOfKind(Kind.WORD) * 2 > lines && !columnTextVaries(index);
             return !isTime
-                    || index == accepted
+                    || index == headerColumnCount
                     || !(isSentence
                             || hasLevel
-                            || (isDominant(columns[0].linesOfKind(Kind.TIME)) && !precedesLevel(index, accepted)));
+                            || (isDominant(columns[0].linesOfKind(Kind.TIME))
+                                    && !precedesLevel(index, headerColumnCount)));
         }
         // A constant first tag or level may just start one repeated message, so it must vary or precede a time.
         if (index == 0 && (isTag || isDominant(column.linesOfKind(Kind.LEVEL)))) {
-            return varies(0) || isDominant(columns[1].linesOfKind(Kind.TIME));
+            return columnTextVaries(0) || isDominant(columns[1].linesOfKind(Kind.TIME));
         }
         if (isTag || isDominant(column.linesOfKind(Kind.LEVEL))) {
             // A later tag or level must directly extend the header, or vary between lines.
-            return index == accepted || varies(index);
+            return index == headerColumnCount || columnTextVaries(index);
         }
         // Any other column counts if the skipped columns do not look like the constant start of a message, or if it is
         // a time in the second column.
-        return followsNames(index, accepted) || varies(accepted) || (isTime && index == 1 && lines >= SAMPLE_LINES_MIN);
+        return followsOnlyNamesOrNumbers(index, headerColumnCount)
+                || columnTextVaries(headerColumnCount)
+                || (isTime && index == 1 && lines >= SAMPLE_LINES_MIN);
     }
 
     /** Whether all columns between the accepted header and this one are names or numbers. */
-    private boolean followsNames(int index, int accepted) {
-        return Arrays.stream(columns, accepted, index)
+    private boolean followsOnlyNamesOrNumbers(int index, int headerColumnCount) {
+        return Arrays.stream(columns, headerColumnCount, index)
                 .allMatch(column -> isDominant(column.linesOfKind(Kind.NAME) + column.linesOfKind(Kind.NUMBER)));
     }
 
@@ -263,11 +268,11 @@ final class LogPrefixStatistics {
      * Whether this column follows only names or numbers and shortly precedes a clear level column, which places it
      * inside the header.
      */
-    private boolean precedesLevel(int index, int accepted) {
-        return followsNames(index, accepted)
+    private boolean precedesLevel(int index, int headerColumnCount) {
+        return followsOnlyNamesOrNumbers(index, headerColumnCount)
                 && Arrays.stream(columns)
                         .skip(index + 1L)
-                        .limit(WORDS_MAX + 1L)
+                        .limit(HEADER_WORD_COLUMNS_MAX + 1L)
                         .anyMatch(column ->
                                 isDominant(column.linesOfKind(Kind.LEVEL)) && isDominant(column.clearlyHeaderLines));
     }
@@ -276,7 +281,7 @@ final class LogPrefixStatistics {
      * Whether a column's text varies. This needs enough lines, because the first few lines of a log often repeat one
      * statement.
      */
-    private boolean varies(int index) {
+    private boolean columnTextVaries(int index) {
         // A text with share p of the lines has a vote margin of at least (2p - 1) * lines.
         return lines >= SAMPLE_LINES_MIN && columns[index].voteMargin < lines * (2 * DOMINANT_RATIO - 1);
     }

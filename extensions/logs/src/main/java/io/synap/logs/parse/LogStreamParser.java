@@ -71,7 +71,7 @@ public final class LogStreamParser {
         StringBuilder plain = new StringBuilder(body.length());
         String separator = "";
         for (String line : body.split("\n", -1)) {
-            LogEntryBuilder opened = formatDetector.open(line);
+            LogEntryBuilder opened = formatDetector.unwrapIntoBuilder(line);
             SyslogMessage syslog = opened.isWrapped ? null : SyslogMessage.parse(line);
             // rsyslog escapes a tab as #011.
             plain.append(separator)
@@ -98,14 +98,14 @@ public final class LogStreamParser {
         for (int i = 0; i < lines.size(); i++) {
             RawLogLine line = lines.get(i);
             LogEntryBuilder entryBuilder =
-                    formatDetector.open(line.whole() ? withoutBlankStart(line.text()) : line.text());
-            ProgramOutput lineOutput = outputOf(entryBuilder);
+                    formatDetector.unwrapIntoBuilder(line.whole() ? withoutBlankStart(line.text()) : line.text());
+            ProgramOutput lineOutput = getOrCreateOutputState(entryBuilder);
             boolean followsSameOutput = i > 0 && lineOutput == output;
             output = lineOutput;
             String text = entryBuilder.isUnparsedLine() ? entryBuilder.message : "";
             // This is the first fragment of a line that the container runtime split.
-            if (entryBuilder.isPartial && !line.whole() && !output.multilineDetector.isAwaiting()) {
-                joinParts(entryBuilder, lines.subList(i + 1, lines.size()));
+            if (entryBuilder.isPartial && !line.whole() && !output.multilineDetector.expectsContinuation()) {
+                reassembleSplitLine(entryBuilder, lines.subList(i + 1, lines.size()));
             }
             boolean continues = output.read(entryBuilder, line);
             if (!continues || !followsSameOutput) {
@@ -126,9 +126,9 @@ public final class LogStreamParser {
             if (line.whole() || !(continues || entryBuilder.isBare)) {
                 exceptionIndex = -1;
             } else if (continues && MultilineDetector.isJavaFrame(text)) {
-                joinException(entryStarts, exceptionIndex, i);
+                foldEntriesIntoStackTrace(entryStarts, exceptionIndex, i);
                 exceptionIndex = -1;
-            } else if (MultilineDetector.namesException(text)
+            } else if (MultilineDetector.isExceptionHeader(text)
                     && (exceptionIndex < 0 || text.startsWith("Exception in thread "))) {
                 exceptionIndex = entryStarts.size() - 1;
             }
@@ -136,7 +136,7 @@ public final class LogStreamParser {
         return buildEntries(entryStarts, lines);
     }
 
-    private ProgramOutput outputOf(LogEntryBuilder entryBuilder) {
+    private ProgramOutput getOrCreateOutputState(LogEntryBuilder entryBuilder) {
         if (entryBuilder.container.isEmpty()) {
             return entryBuilder.isFromStandardError() ? stderr : stdout;
         }
@@ -158,8 +158,8 @@ public final class LogStreamParser {
             if (!each.isContinuation) {
                 each.output.formats.finish(each.entryBuilder);
                 each.output.count(each.entryBuilder);
-                if (lacksLevel(each)) {
-                    each.output.levels.learn(programLine(each, lines));
+                if (hasHeaderWithoutLevel(each)) {
+                    each.output.levels.learn(firstLineOf(each, lines));
                 }
             }
         }
@@ -167,31 +167,31 @@ public final class LogStreamParser {
         for (int i = 0; i < entryStarts.size(); ) {
             EntryStart head = entryStarts.get(i);
             LogEntryBuilder entryBuilder = head.entryBuilder;
-            if (lacksLevel(head)) {
-                entryBuilder.level = head.output.levels.level(programLine(head, lines));
+            if (hasHeaderWithoutLevel(head)) {
+                entryBuilder.level = head.output.levels.levelAtLearnedPosition(firstLineOf(head, lines));
             }
             int next = endOfMultilineMessage(entryStarts, i);
             if (entryBuilder.message.isEmpty()) {
                 boolean isJoined = entryBuilder.secondLine.isEmpty() && next > i + 1;
                 entryBuilder.message =
-                        (isJoined ? programLine(entryStarts.get(i + 1), lines) : entryBuilder.secondLine).strip();
+                        (isJoined ? firstLineOf(entryStarts.get(i + 1), lines) : entryBuilder.secondLine).strip();
             }
             parsed.add(buildEntry(head, lines, next < entryStarts.size() ? entryStarts.get(next).line : lines.size()));
             i = next;
         }
-        formatDetector.clear();
-        containers.values().forEach(each -> each.formats.clear());
+        formatDetector.releaseLastLine();
+        containers.values().forEach(each -> each.formats.releaseLastLine());
         return parsed;
     }
 
-    private static boolean lacksLevel(EntryStart entry) {
+    private static boolean hasHeaderWithoutLevel(EntryStart entry) {
         return entry.entryBuilder.level == LogEntryLevel.UNKNOWN
                 && !entry.isContinuation
                 && !entry.entryBuilder.hasNoHeader;
     }
 
     /** Returns an entry's first line; without its container or syslog wrapper if its format is unknown. */
-    private static String programLine(EntryStart entry, List<RawLogLine> lines) {
+    private static String firstLineOf(EntryStart entry, List<RawLogLine> lines) {
         return entry.entryBuilder.unknownLine.isEmpty() ? lines.get(entry.line).text() : entry.entryBuilder.unknownLine;
     }
 
@@ -227,10 +227,10 @@ public final class LogStreamParser {
      * Reassembles a line that the container runtime split, because the level or the JSON message can be in any
      * fragment.
      */
-    private void joinParts(LogEntryBuilder first, List<RawLogLine> followingLines) {
+    private void reassembleSplitLine(LogEntryBuilder first, List<RawLogLine> followingLines) {
         StringBuilder joined = new StringBuilder(first.message);
         for (RawLogLine each : followingLines) {
-            LogEntryBuilder part = formatDetector.open(each.text());
+            LogEntryBuilder part = formatDetector.unwrapIntoBuilder(each.text());
             if (each.whole()
                     || !part.isWrapped
                     || part.isFromStandardError() != first.isFromStandardError()
@@ -251,7 +251,7 @@ public final class LogStreamParser {
      *
      * @param exceptionIndex the index of the entry with the exception; -1 if unknown
      */
-    private static void joinException(List<EntryStart> entryStarts, int exceptionIndex, int frameLine) {
+    private static void foldEntriesIntoStackTrace(List<EntryStart> entryStarts, int exceptionIndex, int frameLine) {
         EntryStart last = entryStarts.getLast();
         if (exceptionIndex >= 0 && entryStarts.size() - exceptionIndex <= MESSAGE_LINES_MAX) {
             entryStarts.subList(exceptionIndex + 1, entryStarts.size()).clear();
@@ -260,7 +260,7 @@ public final class LogStreamParser {
                 && last.entryBuilder.isBare
                 && !entryStarts.get(entryStarts.size() - 2).isWhole
                 && entryStarts.get(entryStarts.size() - 2).output == last.output
-                && MultilineDetector.namesClass(last.entryBuilder.message)) {
+                && MultilineDetector.startsWithQualifiedClass(last.entryBuilder.message)) {
             entryStarts.removeLast();
         }
     }
@@ -308,16 +308,16 @@ public final class LogStreamParser {
     public String save() {
         // The letter is d for day-first dates and m for month-first. Upper case means that the last line came from
         // stderr.
-        String orders = output == stderr ? "DM" : "dm";
-        return "" + output.multilineDetector.save() + orders.charAt(timestampParser.isDayFirst() ? 0 : 1)
+        String dateOrderLetters = output == stderr ? "DM" : "dm";
+        return "" + output.multilineDetector.save() + dateOrderLetters.charAt(timestampParser.isDayFirst() ? 0 : 1)
                 + prefixLearner.save();
     }
 
     /** The estimated heap usage. */
-    public long bytes() {
-        long bytes = FIXED_HEAP_BYTES + formatDetector.bytes();
+    public long estimateHeapBytes() {
+        long bytes = FIXED_HEAP_BYTES + formatDetector.estimateHeapBytes();
         for (ProgramOutput each : containers.values()) {
-            bytes += FIXED_HEAP_BYTES + each.formats.bytes();
+            bytes += FIXED_HEAP_BYTES + each.formats.estimateHeapBytes();
         }
         return bytes;
     }

@@ -25,7 +25,7 @@ public final class MultilineDetector {
         PYTHON_ENDED
     }
 
-    private static final String[] CONTINUATIONS = {
+    private static final String[] CONTINUATION_PREFIXES = {
         "Caused by:",
         "During handling of the above exception",
         "The above exception was the direct cause",
@@ -48,8 +48,10 @@ public final class MultilineDetector {
         "LINE ", "DETAIL:  ", "HINT:  ", "CONTEXT:  ", "[SQL: ", "[parameters: ", "(Background on "
     };
 
-    private static final String[] FATAL_CRASHES = {"panic: ", "fatal error: ", "Fatal Python error: ", "Fatal error"};
-    private static final String[] CRASHES = {
+    private static final String[] FATAL_CRASH_PREFIXES = {
+        "panic: ", "fatal error: ", "Fatal Python error: ", "Fatal error"
+    };
+    private static final String[] CRASH_PREFIXES = {
         "Exception in thread ", "Unhandled exception", "Unhandled Exception", "terminate called "
     };
 
@@ -65,11 +67,11 @@ public final class MultilineDetector {
      * The punctuation allowed in a class name. Angle brackets occur in Python's local classes, such as
      * {@code take.<locals>.Closed}.
      */
-    private static final String NAME_MARKS = ".<>";
+    private static final String CLASS_NAME_PUNCTUATION = ".<>";
 
     private State state = State.NONE;
     private int untimedLinesLeft;
-    private boolean started;
+    private boolean hasOpenEntry;
     /**
      * Whether the next line must continue the entry: after a Rust panic header, or after a line split by the container
      * runtime.
@@ -77,25 +79,25 @@ public final class MultilineDetector {
     private boolean mustContinue;
 
     /**
-     * Encodes the state as one base-36 digit: bit 0 is {@link #mustContinue}, bit 1 is {@link #started}, and the higher
+     * Encodes the state as one base-36 digit: bit 0 is {@link #mustContinue}, bit 1 is {@link #hasOpenEntry}, and the higher
      * bits are the {@link State}.
      */
     char save() {
         return Character.forDigit(
-                STATES.indexOf(state) << 2 | (started ? 2 : 0) | (mustContinue ? 1 : 0), Character.MAX_RADIX);
+                STATES.indexOf(state) << 2 | (hasOpenEntry ? 2 : 0) | (mustContinue ? 1 : 0), Character.MAX_RADIX);
     }
 
     /** @param saved the result of {@link #save} */
     void restore(char saved) {
         int bits = Math.max(0, Character.digit(saved, Character.MAX_RADIX));
         state = STATES.get((bits >> 2) % STATES.size());
-        started = (bits & 2) != 0;
+        hasOpenEntry = (bits & 2) != 0;
         mustContinue = (bits & 1) != 0;
     }
 
     /** Forces the next line to start an entry. */
-    void end() {
-        started = false;
+    void endEntry() {
+        hasOpenEntry = false;
     }
 
     /** Forces the next line to continue the entry. */
@@ -103,13 +105,13 @@ public final class MultilineDetector {
         mustContinue = true;
     }
 
-    boolean isAwaiting() {
+    boolean expectsContinuation() {
         return mustContinue;
     }
 
     /** Whether a further line can belong to an entry. */
-    boolean isStarted() {
-        return started;
+    boolean hasOpenEntry() {
+        return hasOpenEntry;
     }
 
     /** Whether the entry has no continuation line yet and is not a stack trace. */
@@ -124,27 +126,27 @@ public final class MultilineDetector {
     }
 
     /** Whether this line probably continues the entry of the line before it, so that a batch should not end between them. */
-    public boolean continues(String line) {
-        boolean showsTime = LogPrefixLearner.showsTime(line);
+    public boolean advanceAndGuessContinuation(String line) {
+        boolean showsTime = LogPrefixLearner.hasTimeOfDayNearStart(line);
         untimedLinesLeft = showsTime ? UNTIMED_LINES_MAX : Math.max(0, untimedLinesLeft - 1);
-        return continuesEntry(line) || (!showsTime && untimedLinesLeft > 0);
+        return advanceAndCheckContinuation(line) || (!showsTime && untimedLinesLeft > 0);
     }
 
     /** Advances the state by one line, and returns whether the line continues the current entry. */
-    boolean continuesEntry(String line) {
+    boolean advanceAndCheckContinuation(String line) {
         boolean isBlank = line.isBlank();
-        if (started && (isBlank || continuesTrace(line))) {
+        if (hasOpenEntry && (isBlank || tryConsumeTraceLine(line))) {
             mustContinue = false;
             return true;
         }
-        started = true;
+        hasOpenEntry = true;
         mustContinue = isRustPanic(line) && line.endsWith(":");
         if (isBlank || isIndented(line)) {
             state = State.NONE;
         } else {
             state = line.startsWith("Traceback (")
                     ? State.PYTHON_FRAMES
-                    : isException(line) ? State.CONTINUED : State.FIRST_LINE;
+                    : startsWithExceptionClass(line) ? State.CONTINUED : State.FIRST_LINE;
         }
         return false;
     }
@@ -154,12 +156,12 @@ public final class MultilineDetector {
     }
 
     static boolean startsTrace(String line) {
-        return line.startsWith("Traceback (") || (!line.isEmpty() && isException(line));
+        return line.startsWith("Traceback (") || (!line.isEmpty() && startsWithExceptionClass(line));
     }
 
     /** Whether a runtime writes this line when a thread or the process dies. */
     static boolean isCrash(String line) {
-        return startsWithAny(line, FATAL_CRASHES) || startsWithAny(line, CRASHES) || isRustPanic(line);
+        return startsWithAny(line, FATAL_CRASH_PREFIXES) || startsWithAny(line, CRASH_PREFIXES) || isRustPanic(line);
     }
 
     private static boolean startsWithAny(String line, String[] starts) {
@@ -187,28 +189,28 @@ public final class MultilineDetector {
         if (named.compareTo(LogEntryLevel.WARN) >= 0) {
             return named;
         }
-        if (startsWithAny(line, FATAL_CRASHES)) {
+        if (startsWithAny(line, FATAL_CRASH_PREFIXES)) {
             return LogEntryLevel.FATAL;
         }
-        return startsWithAny(line, CRASHES)
+        return startsWithAny(line, CRASH_PREFIXES)
                         || isRustPanic(line)
                         || isRubyException(line)
                         || line.startsWith("** (")
                         || line.startsWith("Traceback (")
-                        || namesException(line)
+                        || isExceptionHeader(line)
                 ? LogEntryLevel.ERROR
                 : LogEntryLevel.UNKNOWN;
     }
 
     /** Whether the line has an exception and the start of its message. */
-    static boolean namesException(String line) {
+    static boolean isExceptionHeader(String line) {
         return line.startsWith("Caused by: ")
                 || line.startsWith("Exception in thread ")
-                || (!line.isEmpty() && isException(line));
+                || (!line.isEmpty() && startsWithExceptionClass(line));
     }
 
     /** Whether the line starts with a qualified or nested class name. */
-    static boolean namesClass(String line) {
+    static boolean startsWithQualifiedClass(String line) {
         int end = line.isEmpty() ? 0 : classNameEnd(line);
         return line.lastIndexOf('.', end - 2) > 0 || line.lastIndexOf('$', end - 2) > 0;
     }
@@ -221,7 +223,7 @@ public final class MultilineDetector {
      * Whether a non-blank line continues the entry by its indentation or as part of a stack trace. If so, advances the
      * state.
      */
-    private boolean continuesTrace(String line) {
+    private boolean tryConsumeTraceLine(String line) {
         if (!mustContinue && (state == State.NONE || (state == State.PYTHON_ENDED && line.startsWith("Traceback (")))) {
             return false;
         }
@@ -251,11 +253,11 @@ public final class MultilineDetector {
         if (line.charAt(0) == '#' && CharScanner.isDigit(CharScanner.at(line, 1))) {
             return state == State.CONTINUED;
         }
-        if (startsWithAny(line, CONTINUATIONS)) {
+        if (startsWithAny(line, CONTINUATION_PREFIXES)) {
             return true;
         }
         return switch (state) {
-            case FIRST_LINE -> isException(line);
+            case FIRST_LINE -> startsWithExceptionClass(line);
             case PYTHON_FRAMES -> classNameEnd(line) > 0;
             case GO_FRAMES ->
                 line.startsWith("created by ") || line.startsWith("exit status ") || isGoFunctionCall(line);
@@ -283,7 +285,7 @@ public final class MultilineDetector {
                 && end <= LEVEL_CHARS_MAX
                 && CharScanner.at(line, end) == ' '
                 && LogEntryLevel.ofWord(line, start, end) != LogEntryLevel.UNKNOWN
-                && (start == 1 || LogPrefixLearner.showsTime(line));
+                && (start == 1 || LogPrefixLearner.hasTimeOfDayNearStart(line));
     }
 
     private static boolean isGoFunctionCall(String line) {
@@ -295,7 +297,7 @@ public final class MultilineDetector {
      * Whether the line starts with an exception class. A bare "Error" does not count, because ordinary messages start
      * with it too.
      */
-    static boolean isException(String line) {
+    static boolean startsWithExceptionClass(String line) {
         int end = classNameEnd(line);
         return line.startsWith("Exception", end - "Exception".length())
                 || (end > "Error".length() && line.startsWith("Error", end - "Error".length()));
@@ -308,7 +310,8 @@ public final class MultilineDetector {
         }
         int end = 1;
         while (end < Math.min(line.length(), CLASS_CHARS_MAX)
-                && (Character.isJavaIdentifierPart(line.charAt(end)) || NAME_MARKS.indexOf(line.charAt(end)) >= 0)) {
+                && (Character.isJavaIdentifierPart(line.charAt(end))
+                        || CLASS_NAME_PUNCTUATION.indexOf(line.charAt(end)) >= 0)) {
             end++;
         }
         // Node.js writes the code of an error after its class.

@@ -47,12 +47,12 @@ final class ProgramOutput {
         // A sender can deliver a complete, possibly multiline entry, which is never joined with other lines.
         boolean isCompleteEntry = raw.whole();
         boolean isPartial = entryBuilder.isPartial;
-        boolean mayContinue = multilineDetector.isStarted() && !isCompleteEntry;
+        boolean mayContinue = multilineDetector.hasOpenEntry() && !isCompleteEntry;
         // Pass a placeholder for parsed JSON, whose message could look like a stack trace or be empty.
         boolean continues =
                 !isCompleteEntry && continuesCurrentEntry(entryBuilder.isUnparsedLine() ? entryBuilder.message : "{}");
         if (!continues) {
-            formats.read(entryBuilder);
+            formats.parseFirstLine(entryBuilder);
             openEntry = entryBuilder.multilineValues;
             openLines = 0;
             rememberLastEntry(entryBuilder);
@@ -68,7 +68,7 @@ final class ProgramOutput {
         }
         if (isCompleteEntry) {
             readContinuationLines(raw.text());
-            multilineDetector.end();
+            multilineDetector.endEntry();
         } else if (isPartial) {
             multilineDetector.expectContinuation();
         }
@@ -89,7 +89,7 @@ final class ProgramOutput {
         // The previous entry is not fully parsed yet, so probe its line for a level or an HTTP request.
         if (!unfinishedLine.isEmpty()) {
             LogEntryBuilder probe = new LogEntryBuilder("");
-            LogHeaderSearch.findLevel(unfinishedLine, probe);
+            LogHeaderSearch.findAndSetLevel(unfinishedLine, probe);
             lastEntryIsInfo = probe.level == LogEntryLevel.INFO;
             lastEntryIsOneLine |= probe.level == LogEntryLevel.UNKNOWN
                     && HttpRequestFields.extractRequest(unfinishedLine, probe) != LogEntryLevel.UNKNOWN;
@@ -113,10 +113,10 @@ final class ProgramOutput {
             multilineDetector.onLineJoined();
             return true;
         }
-        if (!multilineDetector.isAwaiting() && (isUncaught(line) || formats.isPaddedHeader(line))) {
-            multilineDetector.end();
+        if (!multilineDetector.expectsContinuation() && (isUncaught(line) || formats.isPaddedHeader(line))) {
+            multilineDetector.endEntry();
         }
-        return multilineDetector.continuesEntry(line);
+        return multilineDetector.advanceAndCheckContinuation(line);
     }
 
     /**
@@ -141,7 +141,7 @@ final class ProgramOutput {
             }
         }
         if (format.entryStart != null) {
-            multilineDetector.end();
+            multilineDetector.endEntry();
         }
         openEntry = null;
         return false;
@@ -159,10 +159,10 @@ final class ProgramOutput {
                 syslog.message().startsWith("#011") ? "\t" + syslog.message().substring(4) : syslog.message();
         boolean isFrame = message.startsWith("at ", CharScanner.blanksEnd(message, 0));
         if (!lastSyslogProcessId.equals(syslog.processId()) || (syslogMultilineDetector.isAtFirstLine() && !isFrame)) {
-            syslogMultilineDetector.end();
+            syslogMultilineDetector.endEntry();
         }
         lastSyslogProcessId = syslog.processId();
-        return syslogMultilineDetector.continuesEntry(message);
+        return syslogMultilineDetector.advanceAndCheckContinuation(message);
     }
 
     /** Counts an entry that is completely parsed. */

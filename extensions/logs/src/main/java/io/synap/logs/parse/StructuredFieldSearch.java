@@ -136,7 +136,7 @@ final class StructuredFieldSearch {
         boolean mayBeLevel = value.length() > 2 ? nameAllowsLevel || isUpper : role == ROLE_KIND && isUpper;
         LogEntryLevel parsedLevel = role == ROLE_LEVEL
                 ? LogEntryLevel.ofAnyWord(value, value.lastIndexOf('_') + 1, value.length())
-                : mayBeLevel && !LogHeaderSearch.AMBIGUOUS.contains(value, 0, value.length())
+                : mayBeLevel && !LogHeaderSearch.AMBIGUOUS_LEVEL_WORDS.contains(value, 0, value.length())
                         ? LogEntryLevel.ofWord(value, 0, value.length())
                         : LogEntryLevel.UNKNOWN;
         if (parsedLevel != LogEntryLevel.UNKNOWN && rank > levelRank) {

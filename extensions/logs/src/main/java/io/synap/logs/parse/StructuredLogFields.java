@@ -48,10 +48,10 @@ final class StructuredLogFields {
     /** The size at which Docker splits a long line. */
     private static final int SPLIT_BYTES = 16 << 10;
 
-    private static final int ROLES = Role.values().length;
+    private static final int ROLE_COUNT = Role.values().length;
     private static final Map<String, WellKnownField> WELL_KNOWN_FIELDS = indexWellKnownFields();
 
-    private final @Nullable RoleValue[] fieldsByRole = new RoleValue[ROLES];
+    private final @Nullable RoleValue[] fieldsByRole = new RoleValue[ROLE_COUNT];
     private final LogEntryBuilder otherFields = new LogEntryBuilder("");
     /** pino, Bunyan and Python call the logger "name". In other logs that is a field like any other. */
     private @Nullable String name;
@@ -62,9 +62,9 @@ final class StructuredLogFields {
     /** The nanosecond part that Log4j's JsonLayout writes in a separate field. */
     private int nanoOfSecond;
 
-    private int chars;
+    private int totalValueChars;
 
-    private static boolean isFraction(String value) {
+    private static boolean isNanoOfSecond(String value) {
         return !value.isEmpty() && value.length() <= 9 && CharScanner.digitsEnd(value, 0) == value.length();
     }
 
@@ -85,12 +85,12 @@ final class StructuredLogFields {
      */
     @SuppressWarnings("EnumOrdinal") // An EnumMap for each line would be slower.
     void add(String key, String value, boolean mayBeMessage) {
-        chars += value.length() + 1;
+        totalValueChars += value.length() + 1;
         WellKnownField known = WELL_KNOWN_FIELDS.get(key);
         if (known == null || (known.role == Role.MESSAGE && !mayBeMessage)) {
             if (key.equals("name")) {
                 name = value;
-            } else if (key.equals("instant.nanoOfSecond") && isFraction(value)) {
+            } else if (key.equals("instant.nanoOfSecond") && isNanoOfSecond(value)) {
                 nanoOfSecond = Integer.parseInt(value);
             } else {
                 if (otherFields.fields().size() >= LogEntryBuilder.FIELDS_MAX) {
@@ -113,8 +113,8 @@ final class StructuredLogFields {
     }
 
     /** The length of all values, with a separator for each. */
-    int chars() {
-        return chars;
+    int totalValueChars() {
+        return totalValueChars;
     }
 
     boolean hasMessage() {
@@ -173,7 +173,7 @@ final class StructuredLogFields {
             boolean searchesMessage) {
         boolean isWholeLine = entryBuilder.isUnparsedLine();
         long outerNanos = entryBuilder.timeNanos;
-        applyKnown(entryBuilder, timestampParser, takesMessage);
+        applyWellKnownFields(entryBuilder, timestampParser, takesMessage);
         if (!takesMessage) {
             return false;
         }
@@ -210,7 +210,8 @@ final class StructuredLogFields {
         return hasMessage;
     }
 
-    private void applyKnown(LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
+    private void applyWellKnownFields(
+            LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
         entryBuilder.takeFields(otherFields);
         // Pairs such as "level=3 time=1772359200" inside another format's message are application data, not the entry's
         // own level and time.
@@ -224,7 +225,7 @@ final class StructuredLogFields {
             boolean isApplicationData = isEmbeddedInMessage
                     && (each.known.role == Role.TIME
                             || (each.known.role == Role.LEVEL && CharScanner.isDigit(CharScanner.at(each.value, 0))));
-            if (isApplicationData || !applyField(each, entryBuilder, timestampParser, takesMessage)) {
+            if (isApplicationData || !tryApplyField(each, entryBuilder, timestampParser, takesMessage)) {
                 entryBuilder.field(key, each.value);
             } else if (key.equals("instant.epochSecond")) {
                 entryBuilder.timeNanos += nanoOfSecond;
@@ -248,7 +249,7 @@ final class StructuredLogFields {
      * Whether Docker split this line at 16 KiB. The length check has a tolerance, because a UTF-8 character cut in half
      * becomes replacement characters.
      */
-    private static boolean isSplit(String line) {
+    private static boolean isSplitByDocker(String line) {
         return line.length() >= SPLIT_BYTES / 4
                 && !line.endsWith("\n")
                 && Math.abs(line.getBytes(UTF_8).length - SPLIT_BYTES) <= 16;
@@ -269,23 +270,23 @@ final class StructuredLogFields {
     }
 
     /** Combines a time of day with separate date and offset fields, if present. */
-    private String withDate(String clock) {
+    private String withDate(String timeOfDay) {
         String date = otherFields.field("date") + otherFields.field("Date");
         String offset = otherFields.field("tz");
         return date.isEmpty()
-                ? clock
-                : date + " " + clock + (offset.startsWith("+") || offset.startsWith("-") ? offset : "");
+                ? timeOfDay
+                : date + " " + timeOfDay + (offset.startsWith("+") || offset.startsWith("-") ? offset : "");
     }
 
     /** Applies a field to the builder. Returns false if the value is invalid for its role. */
-    private boolean applyField(
+    private boolean tryApplyField(
             RoleValue field, LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
         String value = field.value;
         switch (field.known.role) {
             case MESSAGE -> {
                 if (takesMessage) {
                     boolean wraps = field.known.name.equals(DOCKER_LOG_FIELD);
-                    entryBuilder.isPartial = wraps && isSplit(value);
+                    entryBuilder.isPartial = wraps && isSplitByDocker(value);
                     entryBuilder.message =
                             CharScanner.withoutColours(CharScanner.firstLine(wraps ? value : value.stripLeading()));
                 }
@@ -294,7 +295,7 @@ final class StructuredLogFields {
             case TIME -> {
                 long nanos =
                         timestampParser.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : withTimeOfDay(value));
-                entryBuilder.time(nanos, timestampParser.isExact());
+                entryBuilder.time(nanos, timestampParser.hasYearAndOffset());
                 return nanos != 0;
             }
             case LEVEL -> {

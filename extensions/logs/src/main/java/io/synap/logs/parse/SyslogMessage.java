@@ -22,7 +22,8 @@ public record SyslogMessage(
         String message) {
     private static final int PRIORITY_MAX = 191;
     private static final int NAME_CHARS_MAX = 255;
-    private static final int DATA_MAX = 64;
+    private static final int STRUCTURED_PARAMS_MAX = 64;
+
     /** The name of a program can contain blanks. */
     private static final int TAG_WORDS_MAX = 4;
 
@@ -32,15 +33,15 @@ public record SyslogMessage(
      */
     public static @Nullable SyslogMessage parse(String text) {
         TimestampParser timestampParser = new TimestampParser();
-        SyslogMessage syslog = ofProtocol(text, timestampParser);
-        return syslog != null ? syslog : ofFile(text, timestampParser, timestampParser.scan(text, 0), "");
+        SyslogMessage syslog = parseWireFormat(text, timestampParser);
+        return syslog != null ? syslog : parseFileFormat(text, timestampParser, timestampParser.scan(text, 0), "");
     }
 
     /**
      * Parses a message that starts with a priority or a version. The timestamp parser is left holding the message's
      * time, if any.
      */
-    static @Nullable SyslogMessage ofProtocol(String text, TimestampParser timestampParser) {
+    static @Nullable SyslogMessage parseWireFormat(String text, TimestampParser timestampParser) {
         int close = CharScanner.at(text, 0) == '<' ? CharScanner.digitsEnd(text, 1) : 0;
         int priority = close > 1 && close <= 4 && CharScanner.at(text, close) == '>'
                 ? Integer.parseInt(text, 1, close, 10)
@@ -49,10 +50,10 @@ public record SyslogMessage(
             return null;
         }
         int start = priority < 0 ? 0 : close + 1;
-        SyslogMessage versioned =
+        SyslogMessage rfc5424Message =
                 text.startsWith("1 ", start) ? parseRfc5424(text, start + 2, priority, timestampParser) : null;
-        if (versioned != null || priority < 0) {
-            return versioned;
+        if (rfc5424Message != null || priority < 0) {
+            return rfc5424Message;
         }
         // Skip Cisco's sequence number, as in "123: ", which would otherwise be taken for the program name.
         int numberEnd = CharScanner.digitsEnd(text, start);
@@ -63,7 +64,8 @@ public record SyslogMessage(
         int next = timeEnd < 0 ? start : CharScanner.blanksEnd(text, CharScanner.wordEnd(text, timeEnd));
         // A sender on the same machine leaves the host out.
         int hostEnd = timeEnd < 0 ? next : hostEnd(text, next);
-        return withTag(text, priority, time, text.substring(next, hostEnd), CharScanner.blanksEnd(text, hostEnd));
+        return parseTagAndMessage(
+                text, priority, time, text.substring(next, hostEnd), CharScanner.blanksEnd(text, hostEnd));
     }
 
     /**
@@ -72,7 +74,8 @@ public record SyslogMessage(
      * @param timeEnd the end of the leading timestamp, which must be the last one scanned; -1 if there is none
      * @param knownHost lines from this host need no tag
      */
-    static @Nullable SyslogMessage ofFile(String text, TimestampParser timestampParser, int timeEnd, String knownHost) {
+    static @Nullable SyslogMessage parseFileFormat(
+            String text, TimestampParser timestampParser, int timeEnd, String knownHost) {
         if (timeEnd < 0 || CharScanner.at(text, timeEnd) != ' ' || !Character.isLetterOrDigit(text.charAt(0))) {
             return null;
         }
@@ -84,10 +87,10 @@ public record SyslogMessage(
         }
         String host = text.substring(timeEnd + 1, hostEnd);
         SyslogMessage syslog =
-                withTag(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
+                parseTagAndMessage(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
         // In an application's line, "connection failed: reset" also looks like a host and a tag. Without a process id
         // or a known host, require a syslog daemon's timestamp style: month first, or ISO with a numeric offset.
-        boolean hasDaemonTimestamp = !isIso || (timestampParser.isExact() && text.charAt(timeEnd - 1) != 'Z');
+        boolean hasDaemonTimestamp = !isIso || (timestampParser.hasYearAndOffset() && text.charAt(timeEnd - 1) != 'Z');
         return !syslog.processId.isEmpty() || (hasDaemonTimestamp && !syslog.app.isEmpty()) || host.equals(knownHost)
                 ? syslog
                 : null;
@@ -115,7 +118,7 @@ public record SyslogMessage(
     /**
      * Parses the tag, "app:" or "app[pid]:", and builds the message. Without a tag, all remaining text is the message.
      */
-    private static SyslogMessage withTag(String text, int priority, String time, String host, int start) {
+    private static SyslogMessage parseTagAndMessage(String text, int priority, String time, String host, int start) {
         int end = start;
         for (int words = 0; words < TAG_WORDS_MAX && end < text.length(); words++) {
             end = CharScanner.wordEnd(text, CharScanner.blanksEnd(text, end));
@@ -124,13 +127,13 @@ public record SyslogMessage(
             }
             int open = text.indexOf('[', start, end);
             int close = open <= start ? 0 : CharScanner.digitsEnd(text, open + 1);
-            boolean hasId = close > open + 1 && CharScanner.at(text, close) == ']';
+            boolean hasProcessId = close > open + 1 && CharScanner.at(text, close) == ']';
             // The blank after the colon can be missing.
-            end = hasId && CharScanner.at(text, close + 1) == ':' ? close + 2 : end;
-            if (text.charAt(end - 1) == ':' && (hasId || words == 0)) {
-                String app = text.substring(start, hasId ? open : end - 1);
-                String id = hasId ? text.substring(open + 1, close) : "";
-                return new SyslogMessage(priority, time, host, app, id, "", Map.of(), rest(text, end));
+            end = hasProcessId && CharScanner.at(text, close + 1) == ':' ? close + 2 : end;
+            if (text.charAt(end - 1) == ':' && (hasProcessId || words == 0)) {
+                String app = text.substring(start, hasProcessId ? open : end - 1);
+                String id = hasProcessId ? text.substring(open + 1, close) : "";
+                return new SyslogMessage(priority, time, host, app, id, "", Map.of(), messageAfterHeader(text, end));
             }
         }
         return new SyslogMessage(priority, time, host, "", "", "", Map.of(), text.substring(start));
@@ -152,12 +155,13 @@ public record SyslogMessage(
         boolean hasTime = timestampParser.scan(parts[0], 0) == parts[0].length();
         // Without a priority, require a timestamp with year and offset, and a structured data field, as evidence of RFC
         // 5424.
-        if (priority < 0 && !(hasTime && timestampParser.isExact() && "-[".indexOf(CharScanner.at(text, next)) >= 0)) {
+        if (priority < 0
+                && !(hasTime && timestampParser.hasYearAndOffset() && "-[".indexOf(CharScanner.at(text, next)) >= 0)) {
             return null;
         }
         Map<String, String> data = new LinkedHashMap<>();
         int end = CharScanner.at(text, next) == '-' ? next + 1 : readStructuredData(text, next, data);
-        String message = end == next ? text.substring(next) : rest(text, end);
+        String message = end == next ? text.substring(next) : messageAfterHeader(text, end);
         return new SyslogMessage(
                 priority, hasTime ? parts[0] : "", parts[1], parts[2], parts[3], parts[4], data, message);
     }
@@ -174,7 +178,7 @@ public record SyslogMessage(
                     return end;
                 }
                 int close = CharScanner.quoteEnd(text, equals + 2);
-                if (data.size() < DATA_MAX) {
+                if (data.size() < STRUCTURED_PARAMS_MAX) {
                     data.put(id + "." + text.substring(next + 1, equals), unescapeValue(text, equals + 2, close));
                 }
                 next = close + 1;
@@ -206,7 +210,7 @@ public record SyslogMessage(
     }
 
     /** Returns the message after the header, without a leading byte order mark. */
-    private static String rest(String text, int headerEnd) {
+    private static String messageAfterHeader(String text, int headerEnd) {
         int start = CharScanner.at(text, headerEnd) == ' ' ? headerEnd + 1 : headerEnd;
         return text.substring(CharScanner.at(text, start) == '\uFEFF' ? start + 1 : start);
     }

@@ -48,13 +48,13 @@ public final class TimestampParser {
     private static final int NONE = TimeZoneOffsets.NONE;
 
     /** The group index of weekday names in {@link KeywordSet#DATES}, after the twelve months. */
-    private static final int WEEKDAYS = 12;
+    private static final int WEEKDAY_GROUP_INDEX = 12;
 
     private static final int DAY_SECONDS = 86_400;
     private static final int QUARTER_HOUR_SECONDS = 900;
 
     /** How far in the future a timestamp without a year may be, allowing for a wrong zone or clock. */
-    private static final int AHEAD_SECONDS = 2 * DAY_SECONDS;
+    private static final int FUTURE_TOLERANCE_SECONDS = 2 * DAY_SECONDS;
 
     private String text = "";
     private int position;
@@ -108,7 +108,7 @@ public final class TimestampParser {
     }
 
     /** Drops the reference to the last line. */
-    void clear() {
+    void releaseLastLine() {
         reset("", 0);
     }
 
@@ -116,7 +116,7 @@ public final class TimestampParser {
         long epoch = EpochTime.nanos(value);
         if (epoch != 0) {
             reset(value, 0);
-            // Set a year and an offset, so that isExact() holds for an epoch timestamp.
+            // Set a year and an offset, so that hasYearAndOffset() holds for an epoch timestamp.
             year = 1970;
             offsetSeconds = 0;
             return epoch;
@@ -128,12 +128,12 @@ public final class TimestampParser {
                         && (value.startsWith(" m=", end)
                                 || value.startsWith(" (", end)
                                 || (value.charAt(end) == '[' && value.endsWith("]"))))) {
-            return nanos();
+            return resolveEpochNanos();
         }
         reset(value, 0);
         boolean wasDayFirst = dayFirst;
         if (readDate() && position == value.length() && year != NONE && isValidDate()) {
-            return nanos();
+            return resolveEpochNanos();
         }
         dayFirst = wasDayFirst;
         return 0;
@@ -144,7 +144,7 @@ public final class TimestampParser {
     int scan(String line, int from) {
         if (line != text || from != scannedFrom) {
             boolean wasDayFirst = dayFirst;
-            scannedEnd = read(line, from);
+            scannedEnd = scanUncached(line, from);
             if (scannedEnd < 0 || shape == Shape.NO_DATE) {
                 // Text that only resembles a date, such as an IP address, must not change the day and month order.
                 dayFirst = wasDayFirst;
@@ -160,7 +160,7 @@ public final class TimestampParser {
         return days > -366 && days < 3_660;
     }
 
-    private int read(String line, int from) {
+    private int scanUncached(String line, int from) {
         reset(line, from);
         boolean hasDate = readDate();
         if (!hasDate) {
@@ -213,7 +213,7 @@ public final class TimestampParser {
     }
 
     /** Whether the time has a year and an offset. */
-    boolean isExact() {
+    boolean hasYearAndOffset() {
         return year != NONE && offsetSeconds != NONE;
     }
 
@@ -221,7 +221,7 @@ public final class TimestampParser {
      * Returns the last scanned timestamp. A missing year or date resolves to the latest one that is not far in the
      * future.
      */
-    long nanos() {
+    long resolveEpochNanos() {
         long seconds;
         if (shape == Shape.NO_DATE) {
             // Try tomorrow, today and yesterday, and take the first that is at most 12 hours ahead.
@@ -235,7 +235,7 @@ public final class TimestampParser {
         } else {
             // Go back year by year until the date exists and is not too far ahead.
             seconds = Long.MAX_VALUE;
-            long latest = nowSeconds + AHEAD_SECONDS;
+            long latest = nowSeconds + FUTURE_TOLERANCE_SECONDS;
             for (int each = LocalDate.ofEpochDay(latest / DAY_SECONDS).getYear(); seconds > latest; each--) {
                 if (month != 2 || day != 29 || Year.isLeap(each)) {
                     long epochDay = LocalDate.of(each, month, day).toEpochDay();
@@ -283,7 +283,7 @@ public final class TimestampParser {
             return readDateStartingWithDigit();
         }
         int nameIndex = readMonthOrWeekday();
-        if (nameIndex != WEEKDAYS) {
+        if (nameIndex != WEEKDAY_GROUP_INDEX) {
             return nameIndex >= 0 && readDateAfterMonthName(nameIndex + 1);
         }
         skip(',');
@@ -315,24 +315,26 @@ public final class TimestampParser {
 
     private boolean readDateStartingWithDigit() {
         int firstDigitCount = readDigits();
-        int first = lastNumber;
+        int firstNumber = lastNumber;
         char separator = peek();
         // For yyyyMMddHHmmss in 20xx, unread the six time digits. The number holds nine digits, so dropping one leaves
         // the date.
-        if (firstDigitCount == 14 && first / 10_000_000 == 20) {
+        if (firstDigitCount == 14 && firstNumber / 10_000_000 == 20) {
             position -= 6;
             firstDigitCount = 8;
-            first /= 10;
+            firstNumber /= 10;
         }
         // Dates without separators: yyMMdd, yyyyMMdd and MMdd.
         if (firstDigitCount == 6
                 || firstDigitCount == 8
-                || (firstDigitCount == 4 && separator == ' ' && first < 1970)) {
+                || (firstDigitCount == 4 && separator == ' ' && firstNumber < 1970)) {
             shape = firstDigitCount == 4 ? Shape.NO_YEAR : Shape.COMPACT;
             return setDate(
-                    firstDigitCount == 4 ? NONE : firstDigitCount == 6 ? fullYear(first / 10_000) : first / 10_000,
-                    first / 100 % 100,
-                    first % 100);
+                    firstDigitCount == 4
+                            ? NONE
+                            : firstDigitCount == 6 ? fullYear(firstNumber / 10_000) : firstNumber / 10_000,
+                    firstNumber / 100 % 100,
+                    firstNumber % 100);
         }
         if ((firstDigitCount > 2 && firstDigitCount != 4)
                 || (separator != '-' && separator != '/' && separator != '.' && separator != ' ')) {
@@ -340,37 +342,41 @@ public final class TimestampParser {
         }
         position++;
         boolean hasMonthName = !CharScanner.isDigit(peek());
-        int second = hasMonthName ? readMonthOrWeekday() + 1 : separator != ' ' && readDigits() <= 2 ? lastNumber : 0;
+        int secondNumber =
+                hasMonthName ? readMonthOrWeekday() + 1 : separator != ' ' && readDigits() <= 2 ? lastNumber : 0;
         int end = position;
         position += firstDigitCount == 4 && text.startsWith("  ", position) ? 1 : 0;
         int thirdDigitCount = skip(separator) ? readDigits() : 0;
         if (firstDigitCount == 4) {
             shape = separator == '/' ? Shape.SLASHES : peek() == 'T' ? Shape.ISO_WITH_T : Shape.ISO;
-            return thirdDigitCount > 0 && thirdDigitCount <= 2 && setDate(first, second, lastNumber);
+            return thirdDigitCount > 0 && thirdDigitCount <= 2 && setDate(firstNumber, secondNumber, lastNumber);
         }
         // Only two parts: month and day, unless the second is a month name or the first exceeds 12.
         if (thirdDigitCount == 0 || (separator == ' ' && thirdDigitCount != 4)) {
             position = end;
             shape = Shape.NO_YEAR;
-            return (hasMonthName || first > 12) ? setDate(NONE, second, first) : setDate(NONE, first, second);
+            return (hasMonthName || firstNumber > 12)
+                    ? setDate(NONE, secondNumber, firstNumber)
+                    : setDate(NONE, firstNumber, secondNumber);
         }
         if (hasMonthName) {
             shape = Shape.DAY_FIRST;
             return (thirdDigitCount == 2 || thirdDigitCount == 4)
-                    && setDate(thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, second, first);
+                    && setDate(thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, secondNumber, firstNumber);
         }
         // This is yy/MM/dd. All remaining forms end with the year.
         if (thirdDigitCount == 2
                 && firstDigitCount == 2
-                && second <= 12
+                && secondNumber <= 12
                 && separator != '.'
-                && !isShortYearLast(first)) {
+                && !isShortYearLast(firstNumber)) {
             shape = Shape.SHORT_YEAR;
-            return setDate(fullYear(first), second, lastNumber);
+            return setDate(fullYear(firstNumber), secondNumber, lastNumber);
         }
         shape = thirdDigitCount == 2 ? Shape.SHORT_YEAR : Shape.YEAR_LAST;
         return (thirdDigitCount == 2 || thirdDigitCount == 4)
-                && setYearLast(first, second, thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, separator);
+                && inferDayOrderAndSetDate(
+                        firstNumber, secondNumber, thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, separator);
     }
 
     /**
@@ -386,17 +392,21 @@ public final class TimestampParser {
      * Stores a date such as 01/02/2026, and updates {@link #dayFirst}. A number above 12 decides the order. Failing
      * that, closeness to today does; otherwise dots mean day-first, and other separators keep the previous order.
      */
-    private boolean setYearLast(int first, int second, int fullYear, char separator) {
-        if (first > 12 || second > 12) {
-            dayFirst = first > 12;
-        } else if (first > 0 && second > 0 && first != second) {
+    private boolean inferDayOrderAndSetDate(int firstNumber, int secondNumber, int fullYear, char separator) {
+        if (firstNumber > 12 || secondNumber > 12) {
+            dayFirst = firstNumber > 12;
+        } else if (firstNumber > 0 && secondNumber > 0 && firstNumber != secondNumber) {
             // For a live log, prefer the day and month order that yields today's date.
             long today = nowSeconds / DAY_SECONDS;
-            dayFirst = Math.abs(LocalDate.of(fullYear, second, first).toEpochDay() - today) <= 1
-                    || (Math.abs(LocalDate.of(fullYear, first, second).toEpochDay() - today) > 1
-                            && (dayFirst || separator == '.'));
+            dayFirst =
+                    Math.abs(LocalDate.of(fullYear, secondNumber, firstNumber).toEpochDay() - today) <= 1
+                            || (Math.abs(LocalDate.of(fullYear, firstNumber, secondNumber)
+                                                            .toEpochDay()
+                                                    - today)
+                                            > 1
+                                    && (dayFirst || separator == '.'));
         }
-        return dayFirst ? setDate(fullYear, second, first) : setDate(fullYear, first, second);
+        return dayFirst ? setDate(fullYear, secondNumber, firstNumber) : setDate(fullYear, firstNumber, secondNumber);
     }
 
     private static int fullYear(int shortYear) {
@@ -526,7 +536,7 @@ public final class TimestampParser {
         return position > start && offsetSeconds != NONE;
     }
 
-    /** The index of the month, {@link #WEEKDAYS}, or -1. */
+    /** The index of the month, {@link #WEEKDAY_GROUP_INDEX}, or -1. */
     private int readMonthOrWeekday() {
         int start = position;
         position = CharScanner.lettersEnd(text, start);

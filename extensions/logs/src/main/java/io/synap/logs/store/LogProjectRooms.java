@@ -49,7 +49,7 @@ public record LogProjectRooms(SynapClient client, String project) {
     public static final String KNOWLEDGE = ReservedNames.PREFIX + "knowledge";
 
     /** Workers receive the id of a project on this channel when its input has grown. */
-    public static final String CHANNEL = "synap.logs.input";
+    public static final String INPUT_NOTIFICATION_CHANNEL = "synap.logs.input";
 
     /** The types of the events in the state. */
     public static final String PATTERN = "pattern";
@@ -70,7 +70,7 @@ public record LogProjectRooms(SynapClient client, String project) {
     }
 
     /** The table of pattern classification rules and corrections. It exists only if the project has any. */
-    public CompactedTable classes() {
+    public CompactedTable classifications() {
         return table("classes");
     }
 
@@ -84,12 +84,12 @@ public record LogProjectRooms(SynapClient client, String project) {
         return table("tickets");
     }
 
-    /** The analysis table. It and {@link #results} are created with the first analysis. */
+    /** The analysis table. It and {@link #analysisResults} are created with the first analysis. */
     public CompactedTable analyses() {
         return table("analyses");
     }
 
-    public CompactedTable results() {
+    public CompactedTable analysisResults() {
         return table("results");
     }
 
@@ -109,7 +109,7 @@ public record LogProjectRooms(SynapClient client, String project) {
      *
      * @param level {@code open}, {@code minute}, {@code hour} or {@code day}
      */
-    public static String windows(String level, String project) {
+    public static String metricWindowsRoomName(String level, String project) {
         return ReservedNames.PREFIX + level + "-windows:" + project;
     }
 
@@ -139,17 +139,17 @@ public record LogProjectRooms(SynapClient client, String project) {
 
     /** Deletes all existing rooms of the project. */
     public void delete() {
-        List.of(input(), records(), state(), analyses(), results(), tickets(), classes(), snapshots())
+        List.of(input(), records(), state(), analyses(), analysisResults(), tickets(), classifications(), snapshots())
                 .forEach(RoomHandle::deleteIfExists);
         room(REQUESTS + project).deleteIfExists();
         for (String level : List.of("open", "minute", "hour", "day")) {
-            room(windows(level, project)).deleteIfExists();
+            room(metricWindowsRoomName(level, project)).deleteIfExists();
         }
     }
 
     /** Returns the receive time of an input or records event. */
     public static long receivedMillis(RoomEvent<byte[]> event) {
-        String received = event.fields().get(LogRecord.RECEIVED);
+        String received = event.fields().get(LogRecord.RECEIVE_TIME_FIELD);
         return received == null ? StreamIds.millis(event.streamId()) : Long.parseLong(received);
     }
 
@@ -158,11 +158,11 @@ public record LogProjectRooms(SynapClient client, String project) {
      *
      * @param durable whether to return only when they and all earlier events are on disk
      */
-    public long append(List<NewEvent<byte[]>> events, boolean durable) {
+    public long appendInput(List<NewEvent<byte[]>> events, boolean durable) {
         RoomHandle writer = durable ? input().durable() : input();
         long offset = writer.publishAll(events).getLast().offset();
         // Workers also poll for input, so losing this notification is harmless.
-        var _ = client.pubsub().publish(CHANNEL, project);
+        var _ = client.pubsub().publish(INPUT_NOTIFICATION_CHANNEL, project);
         return offset;
     }
 
@@ -172,8 +172,8 @@ public record LogProjectRooms(SynapClient client, String project) {
      * @return false on timeout; the message is still applied later
      * @throws SynapException if the worker rejected the message
      */
-    public boolean sendControlMessage(MiningControlMessage kind, byte[] data, Duration timeout) {
-        return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), /* durable= */ true), timeout);
+    public boolean sendControlMessageAndWait(MiningControlMessage kind, byte[] data, Duration timeout) {
+        return awaitCommit(appendInput(List.of(NewEvent.of(data).type(kind.type())), /* durable= */ true), timeout);
     }
 
     /**
@@ -240,18 +240,18 @@ public record LogProjectRooms(SynapClient client, String project) {
     }
 
     /** Streams the patterns among the state room's latest events. */
-    public Stream<RoomEvent<byte[]>> latestPatterns(int events) {
-        return patterns(From.offset(Math.max(0, state().info().nextOffset() - events)));
+    public Stream<RoomEvent<byte[]>> latestPatterns(int eventCount) {
+        return patterns(From.offset(Math.max(0, state().info().nextOffset() - eventCount)));
     }
 
     /** Returns the progress of each source and file that has delivered lines, by id. */
-    public Map<String, LogSourceProgress> sources() {
+    public Map<String, LogSourceProgress> readSourceProgress() {
         Map<String, LogSourceProgress> progressBySource = new LinkedHashMap<>();
         Set<Long> visitedOffsets = new HashSet<>();
         // An event is missing if a later checkpoint replaced it. Retry with that checkpoint's offsets.
         for (boolean isMissing = true; isMissing; ) {
             isMissing = false;
-            for (long offset : sourceOffsets()) {
+            for (long offset : sourceProgressOffsets()) {
                 if (visitedOffsets.add(offset)) {
                     isMissing |= !StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> {
                         LogSourceProgress progress =
@@ -268,7 +268,7 @@ public record LogProjectRooms(SynapClient client, String project) {
      * Returns the state room offsets of all sources' progress events. Sources changed by the last checkpoint directly
      * precede it; the checkpoint lists the others.
      */
-    private List<Long> sourceOffsets() {
+    private List<Long> sourceProgressOffsets() {
         List<Long> offsets = new ArrayList<>();
         checkpointEvent().ifPresent(event -> {
             MiningCheckpoint last = SnakeCaseJson.read(event.value(), MiningCheckpoint.class);
@@ -281,7 +281,7 @@ public record LogProjectRooms(SynapClient client, String project) {
     }
 
     /** Returns a source's resume position, taken from its last batch; empty if it has none. */
-    public String position(String source) {
+    public String readResumePosition(String source) {
         // Read the input before the state, so that a batch committed in between is found in the state.
         List<String> uncommittedPositions = new ArrayList<>();
         input().events(From.first())
@@ -290,7 +290,9 @@ public record LogProjectRooms(SynapClient client, String project) {
                 .filter(Objects::nonNull)
                 .forEach(uncommittedPositions::add);
         return uncommittedPositions.isEmpty()
-                ? sources().getOrDefault(source, LogSourceProgress.none(source)).position()
+                ? readSourceProgress()
+                        .getOrDefault(source, LogSourceProgress.none(source))
+                        .position()
                 : uncommittedPositions.getLast();
     }
 

@@ -32,22 +32,22 @@ import java.util.stream.Stream;
  */
 public record LogRecord(ParsedLogEntry entry, String patternId, String template, LokiStreamLabels sent) {
     /** The type of the event. */
-    public static final String TYPE = "records";
+    public static final String EVENT_TYPE = "records";
 
     /**
      * The event field that lists, comma-separated, the indexes of records that are the first occurrence of their
      * pattern.
      */
-    public static final String FIRST = "first";
+    public static final String FIRST_OCCURRENCES_FIELD = "first";
 
     /** The attribute with the template, as in OpenTelemetry. */
-    public static final String TEMPLATE = "log.record.template";
+    public static final String TEMPLATE_ATTRIBUTE = "log.record.template";
 
     /** A field of the event: the earliest and the latest time of its records, in milliseconds. Older events lack it. */
-    public static final String TIMES = "times";
+    public static final String TIME_RANGE_FIELD = "times";
 
     /** A field of the event: the time of receipt in milliseconds, if that is not the time in its stream id. */
-    public static final String RECEIVED = "received";
+    public static final String RECEIVE_TIME_FIELD = "received";
 
     /** A record whose time is later than its receipt by more than this counts as {@link IngestProblem#WRONG_TIME}. */
     public static final long AHEAD_MILLIS_MAX = 15 * 60_000;
@@ -56,10 +56,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
             .collect(Collectors.toUnmodifiableMap(LogEntryLevel::text, level -> level));
 
     /**
-     * Returns the value of the {@link #TIMES} field: the earliest and latest record time in milliseconds, separated by
+     * Returns the value of the {@link #TIME_RANGE_FIELD} field: the earliest and latest record time in milliseconds, separated by
      * a space.
      */
-    public static String timesOf(List<LogRecord> records, long receivedMillis) {
+    public static String encodeTimeRange(List<LogRecord> records, long receivedMillis) {
         LongSummaryStatistics times = records.stream()
                 .mapToLong(record -> record.entry.timeNanos())
                 .map(nanos -> nanos == 0 ? receivedMillis : Math.floorDiv(nanos, 1_000_000))
@@ -69,13 +69,13 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
 
     /** Whether an event may contain records in [fromMillis, toMillis). */
     public static boolean canOverlap(RoomEvent<byte[]> event, long fromMillis, long toMillis) {
-        long[] times = timesOf(event);
+        long[] times = timeRangeMillisOf(event);
         return times[0] < toMillis && times[1] >= fromMillis;
     }
 
     /** The earliest and the latest time that the records of an event can have, in milliseconds. */
-    public static long[] timesOf(RoomEvent<byte[]> event) {
-        String[] times = event.fields().getOrDefault(TIMES, "").split(" ", -1);
+    public static long[] timeRangeMillisOf(RoomEvent<byte[]> event) {
+        String[] times = event.fields().getOrDefault(TIME_RANGE_FIELD, "").split(" ", -1);
         return times.length == 2
                 ? new long[] {Long.parseLong(times[0]), Long.parseLong(times[1])}
                 : new long[] {Long.MIN_VALUE, Long.MAX_VALUE};
@@ -88,13 +88,13 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
 
     /**
      * Encodes records in the columnar format, which needs feature level (data format version) 7. Falls back to
-     * {@link #encode} if they exceed that format's limits.
+     * {@link #encodeJsonLines} if they exceed that format's limits.
      */
     public static byte[] encodeColumns(List<LogRecord> records) {
-        return RecordColumnEncoder.encode(records).orElseGet(() -> encode(records));
+        return RecordColumnEncoder.encode(records).orElseGet(() -> encodeJsonLines(records));
     }
 
-    static LogEntryLevel level(String text) {
+    static LogEntryLevel parseLevel(String text) {
         return LEVELS.getOrDefault(text, LogEntryLevel.UNKNOWN);
     }
 
@@ -102,7 +102,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
      * Encodes records as compressed JSON Lines. Labels and metadata are written only when they differ from the previous
      * record's.
      */
-    public static byte[] encode(List<LogRecord> records) {
+    public static byte[] encodeJsonLines(List<LogRecord> records) {
         LokiStreamLabels[] previousLabels = {LokiStreamLabels.NONE};
         return CompressedJsonLines.write(records, (record, json) -> {
             record.write(json, previousLabels[0]);
@@ -111,8 +111,8 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     }
 
     /** Returns the indexes of the event's records that are the first occurrence of their pattern. */
-    public static Set<Integer> firstOfPatterns(RoomEvent<byte[]> event) {
-        String first = event.fields().get(FIRST);
+    public static Set<Integer> firstOccurrenceIndexes(RoomEvent<byte[]> event) {
+        String first = event.fields().get(FIRST_OCCURRENCES_FIELD);
         return first == null
                 ? Set.of()
                 : Stream.of(first.split(",", -1)).map(Integer::valueOf).collect(Collectors.toSet());
@@ -216,7 +216,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         }
         json.raw(",\"attributes\":{").members(entry.fields());
         // Write the template last, so that it overrides a sender's attribute of the same name.
-        json.raw(entry.fields().isEmpty() ? "\"" + TEMPLATE + "\":" : ",\"" + TEMPLATE + "\":")
+        json.raw(entry.fields().isEmpty() ? "\"" + TEMPLATE_ATTRIBUTE + "\":" : ",\"" + TEMPLATE_ATTRIBUTE + "\":")
                 .text(template)
                 .raw("}}");
     }
@@ -244,7 +244,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 case "body" -> body = json.getText();
                 case "message" -> message = json.getText();
                 case "format" -> format = json.getText();
-                case "level" -> level = level(json.getText());
+                case "level" -> level = parseLevel(json.getText());
                 case "logger" -> logger = json.getText();
                 case "thread" -> thread = json.getText();
                 case "trace_id" -> traceId = json.getText();
@@ -264,7 +264,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 default -> json.skipChildren();
             }
         }
-        String template = Objects.requireNonNullElse(fields.remove(TEMPLATE), "");
+        String template = Objects.requireNonNullElse(fields.remove(TEMPLATE_ATTRIBUTE), "");
         String text = message == null ? body.substring(messageStart) : message;
         ParsedLogEntry entry = new ParsedLogEntry(
                 body, text, timeNanos, level, logger, thread, traceId, spanId, fields, format, lines, continuation);

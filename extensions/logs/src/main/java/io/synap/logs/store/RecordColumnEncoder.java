@@ -68,7 +68,7 @@ final class RecordColumnEncoder {
     private final byte[] digits = new byte[FRACTION_DIGITS];
 
     /**
-     * The markers to insert into the current body, packed by {@link #mark}: two per slot, two for the message and two
+     * The markers to insert into the current body, packed by {@link #queueMarker}: two per slot, two for the message and two
      * for the timestamp.
      */
     private final long[] marks = new long[2 * MARKED_SLOTS_MAX + 4];
@@ -123,7 +123,7 @@ final class RecordColumnEncoder {
         }
         List<String> names = new ArrayList<>(entry.fields().size());
         entry.fields().forEach((name, value) -> {
-            if (!name.equals(LogRecord.TEMPLATE)) {
+            if (!name.equals(LogRecord.TEMPLATE_ATTRIBUTE)) {
                 names.add(JsonLineWriter.storedName(name));
                 slots.add(value);
             }
@@ -158,18 +158,18 @@ final class RecordColumnEncoder {
         timeStart = 0;
         timeEnd = 0;
         markTime(text, entry.timeNanos());
-        markMessage(text, isAscii, entry.message());
+        markOrStoreMessage(text, isAscii, entry.message());
         int firstValueMark = markCount;
         for (int slot = 0; slot < slots.size(); slot++) {
             boolean isSearched = slot < MARKED_SLOTS_MAX && (long) slot * body.length < SEARCHED_CHARS_MAX;
-            if (shape.has(slot) && !(isSearched && markValue(text, isAscii, slot, firstValueMark))) {
-                addValue(slots.get(slot));
+            if (shape.has(slot) && !(isSearched && tryMarkValueInBody(text, isAscii, slot, firstValueMark))) {
+                writeToValuesColumn(slots.get(slot));
             }
         }
         Arrays.sort(marks, 0, markCount);
         int from = 0;
         for (int i = 0; i < markCount; i++) {
-            int position = position(marks[i]);
+            int position = bodyOffsetOf(marks[i]);
             int marker = (int) (marks[i] >> MARKER_SHIFT) & 0xff;
             bodies.put(body, from, position);
             bodies.put(marker);
@@ -196,7 +196,7 @@ final class RecordColumnEncoder {
         // If the hour, minute and second are equal, as in 07:07:07, the search for "mm:ss" finds "hh:mm". Skip "hh:" in
         // that case.
         start += text.regionMatches(start + 3, text, start, CLOCK_CHARS) ? 3 : 0;
-        mark(start, CLOCK, 0, CLOCK_CHARS);
+        queueMarker(start, CLOCK, 0, CLOCK_CHARS);
         timeStart = start;
         timeEnd = start + CLOCK_CHARS;
         RecordColumnFormat.fraction(timeNanos, digits);
@@ -206,12 +206,12 @@ final class RecordColumnEncoder {
             count++;
         }
         if (count > 0) {
-            mark(from, FRACTION, count, count);
+            queueMarker(from, FRACTION, count, count);
             timeEnd = from + count;
         }
     }
 
-    private void markMessage(String text, boolean isAscii, String message) {
+    private void markOrStoreMessage(String text, boolean isAscii, String message) {
         String needle = isAscii ? message : utf8AsLatin1(message);
         // The message is usually a suffix of the body. Only short bodies are searched for it elsewhere.
         int start = text.endsWith(needle)
@@ -219,12 +219,12 @@ final class RecordColumnEncoder {
                 : text.length() > SEARCHED_CHARS_MAX / 8 ? -1 : text.indexOf(needle);
         int end = start + needle.length();
         if (start < 0 || isInsideTimestamp(start) || isInsideTimestamp(end) || (start == end && end < text.length())) {
-            addValue(message);
+            writeToValuesColumn(message);
             return;
         }
-        mark(start, MESSAGE_START, 0, 0);
+        queueMarker(start, MESSAGE_START, 0, 0);
         if (end < text.length()) {
-            mark(end, MESSAGE_END, 0, 0);
+            queueMarker(end, MESSAGE_END, 0, 0);
         }
     }
 
@@ -234,7 +234,7 @@ final class RecordColumnEncoder {
      *
      * @param firstValueMark the index in {@link #marks} from which start and end marks of values alternate
      */
-    private boolean markValue(String text, boolean isAscii, int slot, int firstValueMark) {
+    private boolean tryMarkValueInBody(String text, boolean isAscii, int slot, int firstValueMark) {
         String needle = isAscii ? slots.get(slot) : utf8AsLatin1(slots.get(slot));
         int start = needle.isEmpty() ? -1 : text.indexOf(needle);
         for (int attempt = 0;
@@ -246,11 +246,11 @@ final class RecordColumnEncoder {
                     && !isInsideTimestamp(start)
                     && !isInsideTimestamp(end);
             for (int i = firstValueMark; i < markCount && canMark; i += 2) {
-                canMark = end <= position(marks[i]) || start >= position(marks[i + 1]);
+                canMark = end <= bodyOffsetOf(marks[i]) || start >= bodyOffsetOf(marks[i + 1]);
             }
             if (canMark) {
-                mark(start, VALUE_START, slot, 0);
-                mark(end, VALUE_END, 0, 0);
+                queueMarker(start, VALUE_START, slot, 0);
+                queueMarker(end, VALUE_END, 0, 0);
                 return true;
             }
         }
@@ -274,7 +274,7 @@ final class RecordColumnEncoder {
      * the marker, its argument and the number of body bytes that it replaces (8 bits each). At the same position, value
      * ends sort first and replacements last.
      */
-    private void mark(int position, int marker, int argument, int replacedBytes) {
+    private void queueMarker(int position, int marker, int argument, int replacedBytes) {
         long rank = replacedBytes > 0 ? 2 : marker == VALUE_END ? 0 : 1;
         marks[markCount++] = (long) position << 32
                 | rank << 24
@@ -283,24 +283,24 @@ final class RecordColumnEncoder {
                 | replacedBytes;
     }
 
-    private static int position(long mark) {
+    private static int bodyOffsetOf(long mark) {
         return (int) (mark >> 32);
     }
 
-    private void addValue(String value) {
+    private void writeToValuesColumn(String value) {
         byte[] bytes = value.getBytes(UTF_8);
         values.put(bytes, 0, bytes.length);
         values.put(END);
     }
 
     private void addLabels(LokiStreamLabels next) {
-        addIfChanged(next.labels(), senderLabels.labels());
-        addIfChanged(next.metadata(), senderLabels.metadata());
+        writeMapOrRepeatFlag(next.labels(), senderLabels.labels());
+        writeMapOrRepeatFlag(next.metadata(), senderLabels.metadata());
         senderLabels = next;
     }
 
     /** Writes 0 if the map equals the previous record's, otherwise its size plus 1 and its entries. */
-    private void addIfChanged(Map<String, String> texts, Map<String, String> previous) {
+    private void writeMapOrRepeatFlag(Map<String, String> texts, Map<String, String> previous) {
         if (texts.equals(previous)) {
             labels.writeVarint(0);
             return;

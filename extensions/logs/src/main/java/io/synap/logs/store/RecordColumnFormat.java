@@ -79,7 +79,7 @@ final class RecordColumnFormat {
             for (int left = texts.readVarintBelow(namesMax + 1); left > 0; left--) {
                 names.add(texts.readString());
             }
-            LogEntryLevel level = LogRecord.level(texts.readString());
+            LogEntryLevel level = LogRecord.parseLevel(texts.readString());
             return new Shape(
                     format,
                     level,

@@ -103,7 +103,8 @@ class LogFormatsTest {
         "%{time}, yyyy-MM-dd, time_layout",
         "'', '', it needs"
     })
-    void invalidCustomLogFormatIsRejectedWithAnErrorNamingTheFormatAndTheDefect(String pattern, String layout, String reason) {
+    void invalidCustomLogFormatIsRejectedWithAnErrorNamingTheFormatAndTheDefect(
+            String pattern, String layout, String reason) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> format(pattern, layout, ""))
                 .withMessageContainingAll("till", reason);

@@ -115,14 +115,14 @@ class LogPrefixLayoutTest {
 
     @Test
     void learnedLinePrefixFormatSurvivesSavingAndRestoringTheParser() {
-        long empty = parser.bytes();
+        long empty = parser.estimateHeapBytes();
         learn("10:00:00 gate #: ", 20);
-        assertThat(parser.bytes()).isGreaterThan(empty + LogPrefixStatistics.BYTES);
+        assertThat(parser.estimateHeapBytes()).isGreaterThan(empty + LogPrefixStatistics.BYTES);
         String line = "10:00:00 gate mail: sent";
         assertThat(message(new LogStreamParser(""), line)).isEqualTo("gate mail: sent");
         assertThat(message(new LogStreamParser(parser.save()), line)).isEqualTo("sent");
         learn("10:00:00 gate #: ", LogPrefixLearner.SAMPLE_LINES);
-        assertThat(parser.bytes()).isLessThan(empty + LogPrefixStatistics.BYTES);
+        assertThat(parser.estimateHeapBytes()).isLessThan(empty + LogPrefixStatistics.BYTES);
         assertThat(new LogStreamParser(parser.save()).save()).isEqualTo(parser.save());
     }
 

@@ -46,11 +46,11 @@ class ProgramOutputTest {
         parse(
                 parser,
                 IntStream.range(0, 100).mapToObj(i -> "web-" + i + "  | up").toList());
-        long bytes = parser.bytes();
+        long bytes = parser.estimateHeapBytes();
         parse(
                 parser,
                 IntStream.range(0, 500).mapToObj(i -> "api-" + i + "  | up").toList());
-        assertThat(parser.bytes()).isEqualTo(bytes);
+        assertThat(parser.estimateHeapBytes()).isEqualTo(bytes);
     }
 
     @Test

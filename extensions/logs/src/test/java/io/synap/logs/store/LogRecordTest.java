@@ -35,7 +35,7 @@ class LogRecordTest {
             }
         }
 
-        assertThat(LogRecord.decode(LogRecord.encode(records))).isEqualTo(records);
+        assertThat(LogRecord.decode(LogRecord.encodeJsonLines(records))).isEqualTo(records);
         assertThat(LogRecord.decode(RecordColumnEncoder.encode(records).orElseThrow()))
                 .isEqualTo(records);
     }
@@ -51,7 +51,7 @@ class LogRecordTest {
             records.add(new LogRecord(entry, "p1", "", sent));
         }
 
-        assertEveryChoice(LogRecord.encode(records), records);
+        assertEveryChoice(LogRecord.encodeJsonLines(records), records);
         assertEveryChoice(LogRecord.encodeColumns(records), records);
     }
 

@@ -38,7 +38,7 @@ class RecordColumnsTest {
             List<LogRecord> records = Stream.generate(this::randomRecord)
                     .limit(random.nextInt(30))
                     .toList();
-            List<LogRecord> expected = LogRecord.decode(LogRecord.encode(records));
+            List<LogRecord> expected = LogRecord.decode(LogRecord.encodeJsonLines(records));
             byte[] data = RecordColumnEncoder.encode(records).orElseThrow();
             BitSet some = BitSet.valueOf(new long[] {random.nextLong() & ((1L << records.size()) - 1)});
             List<LogRecord> found = new ArrayList<>();
@@ -178,7 +178,7 @@ class RecordColumnsTest {
                 .toList();
         Map<String, String> fields = new LinkedHashMap<>();
         for (int i = random.nextInt(5); i > 0; i--) {
-            fields.put(random.nextInt(9) == 0 ? LogRecord.TEMPLATE : "k" + random.nextInt(6), part(body));
+            fields.put(random.nextInt(9) == 0 ? LogRecord.TEMPLATE_ATTRIBUTE : "k" + random.nextInt(6), part(body));
         }
         long[] times = {0, TIME_NANOS, TIME_NANOS + 1, random.nextLong(), Long.MIN_VALUE};
         ParsedLogEntry entry = new ParsedLogEntry(

@@ -72,12 +72,12 @@ public final class DemoShop {
                 var _ = Live.forEach(client.pubsub().subscribe("shop.stock"), _ -> {})) {
             setUp();
             loadHistory();
-            tick();
+            simulateOneSecond();
             api.post(PROJECT + "/analyses", JsonObject.of("name", "Payment incident"));
             onLoaded.run();
             while (true) {
                 Thread.sleep(1000 - clock.millis() % 1000);
-                tick();
+                simulateOneSecond();
             }
         }
     }
@@ -138,7 +138,7 @@ public final class DemoShop {
         return DemoOrder.random(random, FIRST_ORDER + orderCount++, timeMillis, incident);
     }
 
-    private void tick() throws InterruptedException {
+    private void simulateOneSecond() throws InterruptedException {
         if (orderCount % SLOW_COMMAND_INTERVAL_SECONDS == 0) {
             for (String address : respAddresses) {
                 runTask("the Redis client of " + address, () -> sendSlowCommands(address));
@@ -150,7 +150,7 @@ public final class DemoShop {
         runTask("the email producer", () -> mailer.publish(order));
         runTask("the mailer", mailer::consume);
         runTask("shipping", this::consumeEvents);
-        runTask("the sales report", this::runJobs);
+        runTask("the sales report", this::completeSalesReportJobs);
         runTask("monitoring", () -> sendTelemetry(order));
     }
 
@@ -212,7 +212,7 @@ public final class DemoShop {
         }
     }
 
-    private void runJobs() throws IOException, InterruptedException {
+    private void completeSalesReportJobs() throws IOException, InterruptedException {
         for (String receipt : receipts(api.post(JOB_QUEUE + "/receive", "{}").getJsonArray("messages"))) {
             api.post(
                     "/jobs/sales-report/progress",

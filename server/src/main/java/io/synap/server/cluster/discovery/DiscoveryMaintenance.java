@@ -55,11 +55,11 @@ public final class DiscoveryMaintenance {
             ClusterGrid grid)
             throws IOException {
         if (config.grid().group().equals(GridConfig.FIRST_GROUP)) {
-            ShardGroupNameRegistry.serve(rpc, raftClient);
+            ShardGroupNameRegistry.registerHandlers(rpc, raftClient);
         }
         DiscoveryMaintenance maintenance = new DiscoveryMaintenance(config, self, raftClient, rpc.node(), grid);
         maintenance.storedMembers = DiscoveredMembers.read(maintenance.directory);
-        var _ = rpc.run(maintenance::run);
+        var _ = rpc.tryRunInBackground(maintenance::run);
     }
 
     private void run() throws InterruptedException {

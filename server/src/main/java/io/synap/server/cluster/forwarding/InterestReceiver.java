@@ -66,7 +66,7 @@ public final class InterestReceiver implements MemberLink.Handler {
 
     /** Registers a receiver for this kind of message. Must be called before the node joins its cluster. */
     public static void start(DataNode node, MemberLink.Kind kind, Function<MemberLink, Interests> factory) {
-        Objects.requireNonNull(node.leadership())
+        Objects.requireNonNull(node.leaderTracker())
                 .links()
                 .asLeader()
                 .setHandler(kind, new InterestReceiver(kind, factory));

@@ -55,7 +55,7 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
 
     protected InterestSender(DataNode node, MemberLink.Kind kind) {
         this.node = node;
-        this.links = Objects.requireNonNull(node.leadership()).links();
+        this.links = Objects.requireNonNull(node.leaderTracker()).links();
         this.kind = kind;
     }
 

@@ -40,12 +40,12 @@ import org.slf4j.LoggerFactory;
  * <p>A transport forwards a request in three steps:
  *
  * <ol>
- *   <li>{@code findLeader} polls until a leader is known, for at most {@link LeaderTracker#LEADER_WAIT_MILLIS_MAX}. The
- *       {@link Request} is then executed locally, forwarded or failed.
- *   <li>{@link #acquireTicket} gets a ticket of this node's session on that leader. The leader executes forwarded
- *       requests only while their ticket is valid, which fences off late requests.
- *   <li>{@code addInFlight} registers the request with an abort action, and {@link #removeInFlight} unregisters it when
- *       the response arrives.
+ * <li>{@code routeToLeader} polls until a leader is known, for at most {@link LeaderTracker#LEADER_WAIT_MILLIS_MAX}.
+ * The {@link Request} is then executed locally, forwarded or failed.
+ * <li>{@link #acquireTicket} gets a ticket of this node's session on that leader. The leader executes forwarded
+ * requests only while their ticket is valid, which fences off late requests.
+ * <li>{@code addInFlight} registers the request with an abort action, and {@link #removeInFlight} unregisters it when
+ * the response arrives.
  * </ol>
  *
  * <p>A former leader may never respond. The router therefore aborts an in-flight request when its group's leader
@@ -108,20 +108,20 @@ public final class LeaderRouter {
         this.node = node;
         this.vertx = vertx;
         this.context = context;
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         // A standalone server has no tracker. OWN is an alias for the number of this node's group.
         if (leaderTracker != null) {
             leaderTracker.onLeader(name ->
                     context.runOnContext(changed -> abortRequestsToFormerLeaders(ShardGroupTopology.OWN, name)));
             node.groups()
-                    .onLeader(leader -> context.runOnContext(
+                    .addLeaderListener(leader -> context.runOnContext(
                             changed -> abortRequestsToFormerLeaders(leader.group(), leader.name())));
             Runnable wake = () -> context.runOnContext(changed -> runPendingRetries());
             leaderTracker.onChange(wake);
-            node.onServingChange(0, wake);
+            node.onRoleOrPlacementChange(0, wake);
             vertx.setPeriodic(SWEEP_MILLIS, _ -> {
                 abortLeaderlessRequests(leaderTracker, System.nanoTime());
-                sweepSessions(leaderTracker);
+                maintainSessions(leaderTracker);
             });
         }
     }
@@ -144,7 +144,7 @@ public final class LeaderRouter {
     }
 
     private void abortRequestsToFormerLeaders(int group, String leader) {
-        Objects.requireNonNull(node.leadership()).sessionClient().leaderChanged(group, leader);
+        Objects.requireNonNull(node.leaderTracker()).sessionClient().leaderChanged(group, leader);
         abortMatching(request ->
                 request.leader.group() == group && !request.leader.name().equals(leader));
     }
@@ -155,7 +155,7 @@ public final class LeaderRouter {
         if (leaderTracker.otherLeader() != null || !node.isNonLeaderMember()) {
             leaderSeenNanos.put(ShardGroupTopology.OWN, nowNanos);
         }
-        for (int group : node.groups().others()) {
+        for (int group : node.groups().otherGroups()) {
             if (node.groups().leader(group) != null || !leaderSeenNanos.containsKey(group)) {
                 leaderSeenNanos.put(group, nowNanos);
             }
@@ -171,7 +171,7 @@ public final class LeaderRouter {
      * Renews the tickets in flight, keeps this node's session on the leader alive, and expires the sessions of other
      * members on this node.
      */
-    private void sweepSessions(LeaderTracker leaderTracker) {
+    private void maintainSessions(LeaderTracker leaderTracker) {
         // Abort the requests whose session has ended. The leader has closed their connections, but during a partition
         // this node would not notice.
         abortMatching(request -> !request.ticket.renew());
@@ -188,11 +188,11 @@ public final class LeaderRouter {
                 .filter(entry -> shouldAbort.test(entry.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
-        abortActions.forEach(this::abortAfterGrace);
+        abortActions.forEach(this::abortNowOrAfterGrace);
     }
 
     /** Aborts a request immediately, or after its grace period if its leader has stepped down voluntarily. */
-    private void abortAfterGrace(Runnable abortAction) {
+    private void abortNowOrAfterGrace(Runnable abortAction) {
         InFlight request = inFlight.get(abortAction);
         Long grace = graceMillis.get(abortAction);
         Runnable abort = () -> {
@@ -202,7 +202,7 @@ public final class LeaderRouter {
         };
         if (request == null
                 || grace == null
-                || !Objects.requireNonNull(node.leadership()).hasResigned(request.leader.name())) {
+                || !Objects.requireNonNull(node.leaderTracker()).hasResigned(request.leader.name())) {
             abort.run();
         } else if (grace > 0) {
             graceMillis.put(abortAction, 0L);
@@ -215,12 +215,12 @@ public final class LeaderRouter {
      *
      * @param request executed locally if this node's own group serves the shard
      */
-    public void findLeader(int shard, Request request) {
+    public void routeToLeader(int shard, Request request) {
         // This pseudo-shard addresses the leader of this node's own group.
         if (shard == ShardGroupTopology.LEADER) {
-            findLeader(request);
+            routeToLeader(request);
         } else {
-            pollShardLeader(shard, request, deadline());
+            pollShardLeader(shard, request, newLeaderDeadlineNanos());
         }
     }
 
@@ -229,23 +229,23 @@ public final class LeaderRouter {
         Server leader = node.groups().leader(group);
         Runnable retry = () -> {
             // Report that the cached leader of this group may be outdated.
-            node.groups().suspect(group);
+            node.groups().reportPossiblyStale(group);
             vertx.setTimer(LeaderTracker.LEADER_POLL_MILLIS, timer -> pollShardLeader(shard, request, deadline));
         };
         routeOrRetry(request, group == node.groups().ownGroup(), leader, retry, deadline);
     }
 
     /** Polls for the leader of this node's group, until the request's deadline. */
-    public void findLeader(Request request) {
-        pollOwnLeader(request, deadline());
+    public void routeToLeader(Request request) {
+        pollOwnLeader(request, newLeaderDeadlineNanos());
     }
 
-    private static long deadline() {
+    private static long newLeaderDeadlineNanos() {
         return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
     private void pollOwnLeader(Request request, long deadline) {
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
         Runnable retry = () -> scheduleRetry(() -> pollOwnLeader(request, deadline));
         routeOrRetry(request, node.role() == ReplicationRole.PRIMARY, leader, retry, deadline);
@@ -274,9 +274,9 @@ public final class LeaderRouter {
         int ownGroup = node.groups().ownGroup();
         int group = leader.group() == ShardGroupTopology.OWN ? ownGroup : leader.group();
         // The last argument says whether the target group's feature level supports sessions.
-        CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leadership())
+        CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leaderTracker())
                 .sessionClient()
-                .requestTicket(leader, ownGroup, node.groups().allows(group, FeatureLevel.MEMBER_SESSIONS));
+                .requestTicket(leader, ownGroup, node.groups().supportsLevel(group, FeatureLevel.MEMBER_SESSIONS));
         if (ticket.isDone() && !ticket.isCompletedExceptionally()) {
             onSuccess.accept(ticket.resultNow());
             return;
@@ -291,7 +291,7 @@ public final class LeaderRouter {
     }
 
     /** Wraps a heartbeat sender that is confined to a context, so that any thread can use it. */
-    public static MemberSessionClient.Transport heartbeatsOn(
+    public static MemberSessionClient.Transport heartbeatTransportOn(
             Context context, BiFunction<Server, SessionHeartbeat, Future<Long>> sender) {
         Executor loop = task -> context.runOnContext(_ -> task.run());
         return (leader, heartbeat) -> CompletableFuture.completedFuture(heartbeat)
@@ -358,7 +358,7 @@ public final class LeaderRouter {
     /** Registers an in-flight request, identified by the action that aborts it. */
     public void addInFlight(Runnable abortAction, Server leader, Ticket ticket) {
         inFlight.put(abortAction, new InFlight(leader, ticket));
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         Server currentLeader = leaderTracker != null && leader.group() == ShardGroupTopology.OWN
                 ? leaderTracker.leader()
                 : node.groups().leader(leader.group());

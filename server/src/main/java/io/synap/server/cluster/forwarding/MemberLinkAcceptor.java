@@ -24,7 +24,7 @@ public final class MemberLinkAcceptor {
     public MemberLinkAcceptor(DataNode node, Context context) {
         this.node = node;
         this.context = context;
-        node.onServingChange(0, () -> {
+        node.onRoleOrPlacementChange(0, () -> {
             boolean isLeader = !node.isNonLeaderMember();
             context.runOnContext(_ -> List.copyOf(links).forEach(link -> update(link, isLeader)));
         });
@@ -33,7 +33,7 @@ public final class MemberLinkAcceptor {
     /** Takes over the socket of a member that has authenticated with this node's token. */
     public void accept(NetSocket socket, String member) {
         MemberLinks.Side side =
-                Objects.requireNonNull(node.leadership()).links().asLeader();
+                Objects.requireNonNull(node.leaderTracker()).links().asLeader();
         // Close at the Netty level, because Vert.x would wait until the member has read all output.
         Runnable abort = () -> {
             var _ = VertxInternals.handlerContext(socket)
@@ -53,7 +53,7 @@ public final class MemberLinkAcceptor {
     private void update(MemberLinkSocket link, boolean isLeader) {
         if (isLeader && !link.isUp()) {
             AtomicInteger dependents =
-                    Objects.requireNonNull(node.leadership()).links().dependents();
+                    Objects.requireNonNull(node.leaderTracker()).links().dependents();
             dependents.incrementAndGet();
             link.ended().onSuccess(_ -> dependents.decrementAndGet());
             link.sendHeartbeat();

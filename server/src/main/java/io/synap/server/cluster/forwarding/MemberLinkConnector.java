@@ -63,7 +63,7 @@ public final class MemberLinkConnector implements MemberLinks.Client {
     public MemberLinkConnector(
             DataNode node, Context context, Function<Server, Future<MemberLinkSocket.Upgraded>> dialer) {
         this.node = node;
-        this.leaderTracker = Objects.requireNonNull(node.leadership());
+        this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
         this.context = context;
         this.dialer = dialer;
         this.fence = new ReadFence(node, VertxInternals.eventLoop(context));
@@ -74,7 +74,7 @@ public final class MemberLinkConnector implements MemberLinks.Client {
                 .setHandler(MemberLink.Kind.FENCE, new ReadFenceResponder(node, VertxInternals.eventLoop(context)));
         Runnable scheduleUpdate = () -> context.runOnContext(_ -> reconcileLink());
         leaderTracker.onChange(scheduleUpdate);
-        node.onServingChange(0, scheduleUpdate);
+        node.onRoleOrPlacementChange(0, scheduleUpdate);
         context.owner().setPeriodic(RETRY_MILLIS, _ -> reconcileLink());
     }
 

@@ -108,8 +108,8 @@ final class ReadFence implements MemberLink.Handler {
             List<WaiterBatch> waiters, ShardSequenceVector sequences, long leaderTime, long pauseNanos) {
         waiters.removeIf(WaiterBatch::failIfOverdue);
         if (node.role() != ReplicationRole.LOADING
-                && sequences.isWithin(node.sequences())
-                && node.records().areListenersCurrent()) {
+                && sequences.isWithin(node.resumableSequences())
+                && node.records().haveListenersCaughtUp()) {
             waiters.forEach(batch -> batch.future.complete(leaderTime));
         } else if (!waiters.isEmpty()) {
             long nextPauseNanos = Math.min(POLL_NANOS_MAX, pauseNanos * 5 / 4);

@@ -24,7 +24,7 @@ final class ReadFenceResponder implements MemberLink.Handler {
     ReadFenceResponder(DataNode node, Executor loop) {
         this.node = node;
         this.loop = loop;
-        this.shardAccessor = node.newAccess();
+        this.shardAccessor = node.newAccessor();
         this.commitBarrier = new WalSyncBarrier(node, loop);
     }
 
@@ -39,7 +39,7 @@ final class ReadFenceResponder implements MemberLink.Handler {
         // before this node does.
         ShardSequenceVector executed = ShardSequenceVector.applied(node.engine());
         // Treat the fence as a read of all shards, so that it waits until everything executed so far is committed.
-        shardAccessor.observeAll();
+        shardAccessor.holdReplyForAllShards();
         commitBarrier.await(shardAccessor.takeAwaitedPosition(), () -> {
             if (node.isNonLeaderMember()) {
                 // This node has stepped down. The link is about to close, and the member retries with the next leader.
@@ -48,7 +48,7 @@ final class ReadFenceResponder implements MemberLink.Handler {
             ByteBuffer response =
                     ByteBuffer.allocate(Long.BYTES * (1 + HashSlots.SHARDS)).putLong(time);
             // Exclude the operations of a script that is still running; no client has seen them.
-            response.asLongBuffer().put(executed.min(node.sequences()).toArray());
+            response.asLongBuffer().put(executed.min(node.resumableSequences()).toArray());
             var _ = link.send(MemberLink.Kind.FENCE, response.array());
         });
     }

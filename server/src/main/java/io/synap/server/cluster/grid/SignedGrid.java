@@ -56,7 +56,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private record Subscription(String topic, BiConsumer<GridNode, byte[]> listener) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(SignedGrid.class);
-    private static final long REPAIR_MILLIS = 5_000;
+    private static final long MAINTENANCE_INTERVAL_MILLIS = 5_000;
     private static final long RETRY_MILLIS = 250;
     private static final long RETRY_MILLIS_MAX = 15_000;
     private static final int INCARNATIONS_MAX = 4096;
@@ -91,7 +91,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private volatile List<GridNode> others = List.of();
 
     /** Whether the last directory from the transport contained this node. */
-    private volatile boolean listsSelf;
+    private volatile boolean directoryContainsSelf;
 
     private volatile int foreignNodes;
     private volatile String failure = "";
@@ -148,7 +148,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
             }
             failure = "";
             consecutiveFailures = 0;
-            return REPAIR_MILLIS;
+            return MAINTENANCE_INTERVAL_MILLIS;
         } catch (IOException | RuntimeException | LinkageError e) {
             failure = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
             LOG.debug("the grid has failed", e);
@@ -208,7 +208,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
             LOG.info("other nodes in the grid: {}", others.size());
             changeListeners.forEach(SignedGrid::notifyListener);
         }
-        listsSelf = hasSelf;
+        directoryContainsSelf = hasSelf;
     }
 
     private void receive(byte[] encoded) {
@@ -282,7 +282,9 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
 
     /** Returns all nodes, including this node; empty until the transport has reported its members. */
     public List<GridNode> nodes() {
-        return listsSelf ? Stream.concat(Stream.of(self()), others.stream()).toList() : List.of();
+        return directoryContainsSelf
+                ? Stream.concat(Stream.of(self()), others.stream()).toList()
+                : List.of();
     }
 
     public Status status() {

@@ -71,7 +71,7 @@ public final class ClusterAdmin {
      */
     public List<String> httpAddresses() {
         Map<String, Integer> ports = new HashMap<>();
-        Objects.requireNonNull(clientFactory.node().leadership())
+        Objects.requireNonNull(clientFactory.node().leaderTracker())
                 .servers()
                 .forEach(server -> ports.put(server.name(), server.ports().http()));
         // The empty name excludes no member.
@@ -98,7 +98,7 @@ public final class ClusterAdmin {
         }
 
         /** The limits of a member that differ from those of the leader. */
-        public List<String> differences(String member) {
+        public List<String> limitsDifferingFromLeader(String member) {
             MemberCapabilities leader = capabilities.get(status.leader());
             MemberCapabilities memberCapabilities = capabilities.get(member);
             return leader == null || memberCapabilities == null ? List.of() : memberCapabilities.differences(leader);
@@ -109,10 +109,10 @@ public final class ClusterAdmin {
      * Queries all members of a shard group. Fails with CLUSTER_REFUSED if none responds, or with INVALID_ARGUMENT if
      * there is no such group.
      */
-    public CompletionStage<Overview> status(int groupNumber) {
+    public CompletionStage<Overview> fetchOverview(int groupNumber) {
         return runAsync(() -> {
             RaftGroupClient groupClient = clientFactory.discover(groupNumber);
-            ClusterStatus status = groupClient.status();
+            ClusterStatus status = groupClient.fetchClusterStatus();
             List<String> reachable = status.members().stream()
                     .filter(ClusterStatus.MemberProgress::reachable)
                     .map(progress -> progress.member().name())
@@ -132,7 +132,7 @@ public final class ClusterAdmin {
             if (status.member(status.leader())
                     .filter(ClusterStatus.MemberProgress::reachable)
                     .isPresent()) {
-                return groupClient.spares(status.leader()).stream()
+                return groupClient.fetchSpares(status.leader()).stream()
                         .filter(spare -> status.member(spare.member().name()).isEmpty())
                         .toList();
             }
@@ -151,19 +151,20 @@ public final class ClusterAdmin {
      * @param clientId the requesting connection, which stays open if the transfer closes client connections
      * @throws SynapException INVALID_ARGUMENT if there is no such member or successor
      */
-    public CompletionStage<Boolean> drain(@Nullable String member, @Nullable String successor, long clientId) {
+    public CompletionStage<Boolean> drainLeadership(
+            @Nullable String member, @Nullable String successor, long clientId) {
         if (Objects.equals(member, successor)) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT, "name the member to drain (node), another one to lead (to), or both");
         }
         return runMembershipChange(() -> {
-            ClusterStatus status = raftClient.status();
+            ClusterStatus status = raftClient.fetchClusterStatus();
             if (successor != null
                     && status.voters().stream().noneMatch(voter -> voter.name().equals(successor))) {
                 throw new SynapException(ErrorCode.INVALID_ARGUMENT, successor + " is not a voter of the cluster");
             }
             if (member != null && status.member(member).isEmpty() && !isSpare(status, member)) {
-                ensureMember(status, member);
+                requireMember(status, member);
             }
             String leader = status.leader();
             // No transfer is needed if the successor leads already, or the member to drain is not the leader.
@@ -173,12 +174,12 @@ public final class ClusterAdmin {
             if (leader.isEmpty()) {
                 throw new SynapException(ErrorCode.NO_LEADER);
             }
-            transfer(leader, successor, leader.equals(self) ? clientId : 0);
+            transferAndAwaitElection(leader, successor, leader.equals(self) ? clientId : 0);
             return true;
         });
     }
 
-    private void transfer(String leader, @Nullable String successor, long clientId) throws IOException {
+    private void transferAndAwaitElection(String leader, @Nullable String successor, long clientId) throws IOException {
         raftClient.transferLeadership(leader, clientId, Objects.requireNonNullElse(successor, ""));
         String elected = awaitOtherLeader(leader).leader();
         if (successor != null && !elected.equals(successor)) {
@@ -193,10 +194,10 @@ public final class ClusterAdmin {
      * @throws SynapException INVALID_ARGUMENT if there is no such member; CLUSTER_REFUSED if the remaining members
      *     would have no quorum
      */
-    public CompletionStage<Boolean> remove(String member, long clientId) {
+    public CompletionStage<Boolean> removeMember(String member, long clientId) {
         return runMembershipChange(() -> {
-            ClusterStatus status = raftClient.status();
-            ensureMember(status, member);
+            ClusterStatus status = raftClient.fetchClusterStatus();
+            requireMember(status, member);
             List<ClusterStatus.MemberProgress> remaining = status.members().stream()
                     .filter(progress -> !progress.member().name().equals(member))
                     .toList();
@@ -211,14 +212,14 @@ public final class ClusterAdmin {
                 raftClient.transferLeadership(member, member.equals(self) ? clientId : 0);
                 status = awaitOtherLeader(member);
             }
-            raftClient.remove(member, status);
+            raftClient.removeMemberPermanently(member, status);
             return true;
         });
     }
 
     /** Fetches the status of all shard groups from their leaders. */
-    public CompletionStage<List<ShardGroupAdmin.GroupOverview>> groups() {
-        return runAsync(groupAdmin::list);
+    public CompletionStage<List<ShardGroupAdmin.GroupOverview>> fetchGroupOverviews() {
+        return runAsync(groupAdmin::fetchGroupOverviews);
     }
 
     /**
@@ -227,12 +228,12 @@ public final class ClusterAdmin {
      * @param members some or all of its members, separated by commas, in the format of {@code cluster.nodes}
      */
     public CompletionStage<Integer> addGroup(String members) {
-        return runAsync(() -> groupAdmin.add(members));
+        return runAsync(() -> groupAdmin.addGroup(members));
     }
 
     /** Removes a shard group that owns no shards. */
     public CompletionStage<Boolean> removeGroup(int groupNumber) {
-        return runAsync(() -> groupAdmin.remove(groupNumber));
+        return runAsync(() -> groupAdmin.removeGroup(groupNumber));
     }
 
     /**
@@ -241,26 +242,26 @@ public final class ClusterAdmin {
      *
      * @param lostGroups the groups that are declared permanently lost; all others must respond
      */
-    public CompletionStage<Integer> takeOver(int targetGroup, List<Integer> lostGroups) {
-        return runAsync(() -> groupAdmin.takeOver(targetGroup, lostGroups));
+    public CompletionStage<Integer> takeOverOrphanedShards(int targetGroup, List<Integer> lostGroups) {
+        return runAsync(() -> groupAdmin.takeOverOrphanedShards(targetGroup, lostGroups));
     }
 
     /**
      * Makes a group that was restored from a backup stop waiting for groups that are temporarily down. Always completes
      * with 0, the number of shards taken over.
      */
-    public CompletionStage<Integer> stopWaiting(int restoredGroup, List<Integer> downGroups) {
-        return runAsync(() -> groupAdmin.stopWaiting(restoredGroup, downGroups));
+    public CompletionStage<Integer> stopWaitingForGroups(int restoredGroup, List<Integer> downGroups) {
+        return runAsync(() -> groupAdmin.stopWaitingForGroups(restoredGroup, downGroups));
     }
 
     /** Deletes a group's stale copies of shards that other groups have taken over, and completes with their count. */
-    public CompletionStage<Integer> discard(int group) {
-        return runAsync(() -> groupAdmin.discard(group));
+    public CompletionStage<Integer> discardSupersededShards(int group) {
+        return runAsync(() -> groupAdmin.discardSupersededShards(group));
     }
 
     /** Migrates a shard. Completes with false if the target group already owns it. */
-    public CompletionStage<Boolean> move(int shard, int targetGroup) {
-        return runAsync(() -> groupAdmin.move(shard, targetGroup));
+    public CompletionStage<Boolean> migrateShard(int shard, int targetGroup) {
+        return runAsync(() -> groupAdmin.migrateShard(shard, targetGroup));
     }
 
     /**
@@ -286,7 +287,7 @@ public final class ClusterAdmin {
         return status.withSpares(fetchSpares(raftClient, status)).member(name).isPresent();
     }
 
-    private void ensureMember(ClusterStatus status, String name) {
+    private void requireMember(ClusterStatus status, String name) {
         if (status.member(name).isEmpty()) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -299,13 +300,13 @@ public final class ClusterAdmin {
     /** Waits until a different member is the leader, and returns the cluster status. */
     private ClusterStatus awaitOtherLeader(String formerLeader) throws IOException {
         long deadline = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
-        ClusterStatus status = raftClient.status();
+        ClusterStatus status = raftClient.fetchClusterStatus();
         while (status.leader().isEmpty() || status.leader().equals(formerLeader)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException("no other member leads");
             }
             LockSupport.parkNanos(POLL_NANOS);
-            status = raftClient.status();
+            status = raftClient.fetchClusterStatus();
         }
         return status;
     }

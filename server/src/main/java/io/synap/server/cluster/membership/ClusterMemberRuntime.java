@@ -145,13 +145,13 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         this.node = dependencies.node();
         this.log = dependencies.log();
         this.historyFiles = storage().historyFiles();
-        this.leaderTracker = Objects.requireNonNull(node.leadership());
+        this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
         this.divergenceDetector = new DivergenceDetector(
                 dependencies.raftClient(),
                 node,
                 log,
                 leaderTracker,
-                member -> submitRoleChange(() -> startFullSync(member, /* diverged= */ true)));
+                member -> submitRoleChange(() -> restartIntoFullSync(member, /* diverged= */ true)));
         this.capabilitiesCache = new MemberCapabilitiesCache(
                 dependencies.raftClient(), leaderTracker.self(), dependencies.capabilities());
         this.statusPoller = new MemberStatusPoller(dependencies.raftClient(), node, capabilitiesCache);
@@ -171,16 +171,16 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             statusPoller.markBootstrapping();
         }
         shardGroupRpcServer.start();
-        log.onStepDown(reason -> submitRoleChange(() -> stepDown(reason)));
+        log.onStepDown(reason -> submitRoleChange(() -> stepDownAndRestart(reason)));
         raftNode = RaftNode.start(
                 dependencies.raftClient(),
                 dependencies.config().node(),
                 dependencies.config().host(),
                 dependencies.config().keepData(),
-                MemberFullSync.promotion(dependencies.config(), storage()),
+                MemberFullSync.newPromotionPolicy(dependencies.config(), storage()),
                 storage(),
                 log,
-                this::replay,
+                this::replayWithBackpressure,
                 new RoleHandler(),
                 this::memberStatus);
         raftNode.enableEarlyElections(() -> node.featureLevel().allows(FeatureLevel.FORCED_ELECTIONS));
@@ -188,12 +188,12 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         // follows the leader's, and even an idle leader appends a digest every second.
         leaderTracker.setStalenessSource(() -> leaderTracker.leader() == null || divergenceDetector.hasDiverged()
                 ? Long.MAX_VALUE
-                : node.time().now() - log.time());
+                : node.time().now() - log.lastAppliedTime());
         shardGroupRpcServer.startPolling();
         divergenceDetector.start();
         Thread.ofVirtual()
                 .name("synap-certificate-check")
-                .start(() -> dependencies.raftClient().checkCertificate(ownMember));
+                .start(() -> dependencies.raftClient().warnIfOwnCertificateRefused(ownMember));
         statusPoller.start();
         Thread.ofVirtual().name("synap-leader-check").start(this::monitorLeader);
         started.countDown();
@@ -204,7 +204,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      * queued for writing. Queued files do not count against the memory limit, so a slow disk must slow the follower
      * down.
      */
-    private void replay(WalRecordBuilder record) throws IOException {
+    private void replayWithBackpressure(WalRecordBuilder record) throws IOException {
         historyFiles.awaitReplayCapacity(() -> closing.getCount() == 0);
         node.replay(record);
     }
@@ -221,8 +221,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                         status != null && status.leader().isEmpty());
                 if (status != null) {
                     status.members().forEach(this::logIfReachableAgain);
-                    transferIfDiskIsBad(status);
-                    transferIfOutOfMemory();
+                    transferIfDiskIsSlowOrFull(status);
+                    transferOrResumeEviction();
                 }
             }
         } catch (InterruptedException e) {
@@ -230,7 +230,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
     }
 
-    private void transferIfDiskIsBad(ClusterStatus status) {
+    private void transferIfDiskIsSlowOrFull(ClusterStatus status) {
         if (node.role() != ReplicationRole.PRIMARY || status.successors().isEmpty() || !diskTransfer.isDone()) {
             return;
         }
@@ -238,7 +238,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         boolean isSlow = !diskLatencies().fasterQuorum().isEmpty();
         // The reserve is the free space that history files must leave. It matters only if streams need to write such
         // files.
-        boolean isBelowReserve = !historyFiles.hasDiskSpace() && node.history().needsDiskSpace();
+        boolean isBelowReserve = !historyFiles.hasDiskSpace() && node.history().dependsOnDiskSpace();
         Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, isBelowReserve);
         if (reason != null) {
             diskTransfer = transferAsync(new Request(reason)).exceptionally(error -> {
@@ -260,11 +260,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      * Handles a leader that was elected with more data than its memory limit, and has suspended eviction. It transfers
      * the leadership to a larger member, or resumes eviction if that is no longer needed.
      */
-    private void transferIfOutOfMemory() {
+    private void transferOrResumeEviction() {
         if (node.role() != ReplicationRole.PRIMARY || !node.budget().isEvictionSuspended()) {
             return;
         }
-        if (!hasTooLittleMemory()) {
+        if (!dataNeedsLargerMember()) {
             LOG.info("memory.policy applies again");
             node.budget().suspendEviction(false);
         } else if (memoryTransfer.isDone()) {
@@ -288,7 +288,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     public @Nullable ClusterStatus status() {
         RaftNode currentRaftNode = raftNode;
         try {
-            return currentRaftNode == null ? null : currentRaftNode.status();
+            return currentRaftNode == null ? null : currentRaftNode.localClusterStatus();
         } catch (IOException e) {
             LOG.debug("this server does not belong to the cluster yet", e);
             return null;
@@ -316,12 +316,12 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     long transferCount(Reason reason) {
-        return transfer.count(reason);
+        return transfer.completedCount(reason);
     }
 
     long earlyElections() {
         RaftNode currentRaftNode = raftNode;
-        return currentRaftNode == null ? 0 : currentRaftNode.earlyElections();
+        return currentRaftNode == null ? 0 : currentRaftNode.earlyElectionCount();
     }
 
     /** Returns the number of divergence reports that this leader has received from each member. */
@@ -412,9 +412,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         // A member that has just stepped down can be re-elected before it restarts. Its role is then not REPLICA, and
         // it must not accept writes.
         if (divergenceDetector.hasDiverged()) {
-            stepDown(new IllegalStateException("its data differs from that of the former leader"));
+            stepDownAndRestart(new IllegalStateException("its data differs from that of the former leader"));
         } else if (node.role() == ReplicationRole.REPLICA) {
-            if (closing.await(currentRaftNode.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
+            if (closing.await(currentRaftNode.formerLeaseRemainingNanos(term), TimeUnit.NANOSECONDS)) {
                 return;
             }
             LOG.info(
@@ -427,22 +427,22 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             // Force a commit, because other nodes can join only after an entry has been committed.
             var _ = log.readBarrier();
             node.setPrimaryAddress(null);
-            node.budget().suspendEviction(hasTooLittleMemory());
+            node.budget().suspendEviction(dataNeedsLargerMember());
             if (node.budget().isEvictionSuspended()) {
                 LOG.warn("the data exceeds the memory.max of this server, so it refuses writes that need memory until a"
                         + " larger member takes over; raise memory.max, or delete data");
             }
             try {
-                statusPoller.onElected();
+                statusPoller.becomeClusterTimeSource();
                 // With cluster.keep_data the data may come from a backup, so shard ownership must be checked with the
                 // other groups.
                 shardGroupRpcServer.onElected(dependencies.config().keepData());
                 // The feature level is the cluster-wide format version. Enable it locally before the first client
                 // write; storing it requires the primary role.
-                int level = statusPoller.levelAtElection();
+                int level = statusPoller.resolveFeatureLevelAtElection();
                 node.featureLevel().confirm(level);
-                node.become(ReplicationRole.PRIMARY);
-                statusPoller.raiseLevel(level);
+                node.changeRole(ReplicationRole.PRIMARY);
+                statusPoller.raiseFeatureLevel(level);
             } catch (IOException error) {
                 log.stepDown(error);
             }
@@ -453,20 +453,20 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      * Whether the data exceeds this member's memory limit, so that it would evict data that a member with more memory
      * can hold.
      */
-    private boolean hasTooLittleMemory() {
+    private boolean dataNeedsLargerMember() {
         return node.budget().freeBytes() < 0
                 && capabilitiesCache.isFromLargerMember(node.budget().usedBytes());
     }
 
-    private void stepDown(Throwable reason) {
+    private void stepDownAndRestart(Throwable reason) {
         LOG.warn(
                 "this server steps down as the leader, and loads its data again: {} (member {}, group {}, term {})",
                 reason.getMessage(),
                 name(),
                 node.groups().ownGroup(),
-                log.term());
+                log.lastExecutionTerm());
         if (node.role() == ReplicationRole.PRIMARY) {
-            node.become(ReplicationRole.LOADING);
+            node.changeRole(ReplicationRole.LOADING);
         }
         leaderTracker.links().markReloading();
         // Restart even if another member has taken over meanwhile: the log has failed and applies no more entries.
@@ -481,7 +481,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         try {
             for (int attempt = 1; leaderTracker.isLeader(name); attempt++) {
                 try {
-                    MemberStatus response = statusPoller.syncWithLeader(name);
+                    MemberStatus response = statusPoller.fetchLeaderStatusAndSyncClock(name);
                     ClientPorts ports = response.clients();
                     String host = dependencies.raftClient().member(name).host();
                     leaderTracker.add(new LeaderTracker.Server(name, host, ports, response.token()));
@@ -505,9 +505,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      *
      * @param diverged whether the local data has diverged and must be quarantined
      */
-    private void startFullSync(String member, boolean diverged) {
+    private void restartIntoFullSync(String member, boolean diverged) {
         try {
-            int port = dependencies.raftClient().fetchStatus(member).replicationPort();
+            int port = dependencies.raftClient().fetchMemberStatus(member).replicationPort();
             if (port == 0) {
                 throw new IOException("it accepts no replicas; replication.enabled and replication.port say why");
             }
@@ -521,7 +521,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                         member,
                         name(),
                         node.groups().ownGroup());
-                FullSyncReceiver.quarantine(storage().files(), storage().directory(), replicaState, node.clock());
+                FullSyncReceiver.quarantine(storage().files(), storage().directory(), replicaState, node.wallClock());
             } else {
                 LOG.info(
                         "this server is too far behind, and starts a full sync from {} (member {}, group {})",
@@ -585,7 +585,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
         @Override
         public void onFullSyncNeeded(String member) {
-            submitRoleChange(() -> startFullSync(member, /* diverged= */ false));
+            submitRoleChange(() -> restartIntoFullSync(member, /* diverged= */ false));
         }
 
         @Override
@@ -600,7 +600,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
         @Override
         public void onFailure(Throwable reason) {
-            var _ = node.fault(reason);
+            var _ = node.failStop(reason);
         }
     }
 }

@@ -35,12 +35,12 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
         });
         families.gauge(
                 "cluster_group_answers", "Whether this member can reach the leader of another shard group.", points -> {
-                    for (int group : node.groups().others()) {
+                    for (int group : node.groups().otherGroups()) {
                         points.add(node.groups().leader(group) == null ? 0 : 1, "group", Integer.toString(group));
                     }
                 });
         families.gauge("cluster_group_feature_level", "Feature level that another group has reported.", points -> {
-            for (int group : node.groups().others()) {
+            for (int group : node.groups().otherGroups()) {
                 points.add(node.groups().featureLevel(group), "group", Integer.toString(group));
             }
         });

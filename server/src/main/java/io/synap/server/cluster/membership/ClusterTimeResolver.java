@@ -53,7 +53,7 @@ final class ClusterTimeResolver {
      */
     static void resolve(NodeClock clock, List<ClusterMember> others, TimeRpc rpc) throws IOException {
         if (clock.clusterTime().estimated()) {
-            clock.follow(
+            clock.followLeader(
                     choose(new TimeSample(clock.clusterTime()), others, rpc).extrapolateTo(System.nanoTime()), 0);
         }
     }

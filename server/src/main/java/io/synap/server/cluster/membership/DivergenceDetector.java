@@ -104,7 +104,7 @@ final class DivergenceDetector implements AutoCloseable {
                 LOG.error("the data of the member {} differs from the data of this leader", member);
                 reportCounts.merge(member, 1L, Long::sum);
             }
-            return log.term() == term;
+            return log.lastExecutionTerm() == term;
         }
         synchronized (matchedChecks) {
             return matchedChecks.contains(new DigestCheck(term, number));
@@ -143,7 +143,7 @@ final class DivergenceDetector implements AutoCloseable {
         shard.lock();
         try {
             if (node.role() == ReplicationRole.PRIMARY) {
-                ShardDigestRange range = shard.sampleRange(round);
+                ShardDigestRange range = shard.chooseDigestRange(round);
                 log.append(new ShardDigest(
                         shardIndex,
                         shard.sequence(),
@@ -166,7 +166,7 @@ final class DivergenceDetector implements AutoCloseable {
         } finally {
             shard.unlock();
         }
-        DigestCheck currentCheck = new DigestCheck(log.term(), log.lastEntryNumber());
+        DigestCheck currentCheck = new DigestCheck(log.lastExecutionTerm(), log.lastEntryNumber());
         if (currentCheck.term() != comparedTerm) {
             comparedTerm = currentCheck.term();
             consecutiveMatches = 0;
@@ -206,7 +206,7 @@ final class DivergenceDetector implements AutoCloseable {
     /** Reports the mismatch to the other members, and starts a full sync if a majority matches the leader. */
     private void resolveDivergence(DigestCheck failedCheck) {
         LeaderTracker.Server leader = leaderTracker.otherLeader();
-        if (leader == null || log.term() != failedCheck.term()) {
+        if (leader == null || log.lastExecutionTerm() != failedCheck.term()) {
             return;
         }
         List<ClusterMember> others = raftClient.otherMembers(leaderTracker.self());

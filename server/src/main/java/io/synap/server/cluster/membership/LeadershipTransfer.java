@@ -104,7 +104,7 @@ final class LeadershipTransfer {
     /** Long enough for a few slow flushes, but shorter than the time that clients wait for a leader. */
     private static final long SLOW_COMMIT_TIMEOUT_MILLIS = 6_000;
 
-    private static final long NOTIFY_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long STEP_DOWN_ACK_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** A voter with at most this lag counts as up to date: it lacks only the entries in flight. */
     private static final long UP_TO_DATE_LAG_MAX = 16;
@@ -112,7 +112,7 @@ final class LeadershipTransfer {
     private final DataNode node;
     private final ReplicatedLog log;
     private final MemberCapabilitiesCache capabilitiesCache;
-    private final Map<Reason, Long> counts = new ConcurrentHashMap<>();
+    private final Map<Reason, Long> completedCounts = new ConcurrentHashMap<>();
 
     LeadershipTransfer(DataNode node, ReplicatedLog log, MemberCapabilitiesCache capabilitiesCache) {
         this.node = node;
@@ -121,8 +121,8 @@ final class LeadershipTransfer {
     }
 
     /** Returns the number of transfers for this reason that completed without a reload. Thread-safe. */
-    long count(Reason reason) {
-        return counts.getOrDefault(reason, 0L);
+    long completedCount(Reason reason) {
+        return completedCounts.getOrDefault(reason, 0L);
     }
 
     /**
@@ -131,13 +131,14 @@ final class LeadershipTransfer {
      * @throws IOException if this member is still the leader; the message gives the reason
      */
     void run(RaftNode raftNode, Request request) throws IOException, InterruptedException {
-        ClusterStatus status = raftNode.status();
+        ClusterStatus status = raftNode.localClusterStatus();
         MemberDiskLatencies diskLatencies = raftNode.diskLatencies();
         List<String> successors = selectSuccessors(status, request, diskLatencies);
         stopWrites(request);
         // Other shard groups reject a leader's in-flight requests once its successor contacts them. Announce that this
         // member is no longer the leader, so that its requests count as a follower's and can complete.
-        MemberSessionClient sessions = Objects.requireNonNull(node.leadership()).sessionClient();
+        MemberSessionClient sessions =
+                Objects.requireNonNull(node.leaderTracker()).sessionClient();
         sessions.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
         long startNanos = System.nanoTime();
         LOG.atLevel(request.reason() == Reason.DRAIN || request.reason() == Reason.SHUTDOWN ? Level.INFO : Level.WARN)
@@ -148,14 +149,16 @@ final class LeadershipTransfer {
                         String.join(" or ", successors),
                         request.reason().description(),
                         diskLatencies.ownMillis());
-        awaitStepDownAcks(startNanos + NOTIFY_TIMEOUT_NANOS);
+        awaitStepDownAcks(startNanos + STEP_DOWN_ACK_TIMEOUT_NANOS);
         // The commit takes at least two flushes: the running one and the next. If they would exceed even the long
         // timeout, give up early.
         boolean useShortTimeout =
                 request.reason() == Reason.SHUTDOWN || 2 * diskLatencies.ownMillis() > SLOW_COMMIT_TIMEOUT_MILLIS;
-        boolean committed = log.prepareTransfer(useShortTimeout ? COMMIT_TIMEOUT_MILLIS : SLOW_COMMIT_TIMEOUT_MILLIS);
+        boolean committed =
+                log.commitAllAndStopLeading(useShortTimeout ? COMMIT_TIMEOUT_MILLIS : SLOW_COMMIT_TIMEOUT_MILLIS);
         // A watchdog ends the leadership of a stalled leader, and may have done so during the wait.
-        boolean isStillLeader = committed || raftNode.status().leader().equals(status.leader());
+        boolean isStillLeader =
+                committed || raftNode.localClusterStatus().leader().equals(status.leader());
         // If a quorum of followers has much faster disks, the commit is blocked by this member's own disk.
         boolean waitsForOwnDisk = !committed && !diskLatencies.fasterQuorum().isEmpty();
         if (request.reason() != Reason.SHUTDOWN && (!isStillLeader || waitsForOwnDisk)) {
@@ -175,9 +178,9 @@ final class LeadershipTransfer {
                 var _ = node.clients().disconnect(client -> client.id() != request.clientId());
             }
             if (raftNode.transferLeadership(status.term(), successors)) {
-                counts.merge(request.reason(), 1L, Long::sum);
-                log.becomeFollower();
-                node.become(ReplicationRole.REPLICA);
+                completedCounts.merge(request.reason(), 1L, Long::sum);
+                log.completeTransferAsFollower();
+                node.changeRole(ReplicationRole.REPLICA);
                 LOG.info(
                         "this server has given up the leadership, and did not write for {} ms",
                         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
@@ -185,9 +188,9 @@ final class LeadershipTransfer {
             }
             log.becomeLeader(status.term(), raftNode);
         }
-        node.become(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.REPLICA);
         sessions.setLeadingTerm(status.term());
-        node.become(ReplicationRole.PRIMARY);
+        node.changeRole(ReplicationRole.PRIMARY);
         // The transfer has failed, and this member has resumed as the leader.
         throw new IOException(committed ? "no other member takes over" : "the last entries were not committed in time");
     }
@@ -198,9 +201,9 @@ final class LeadershipTransfer {
      */
     private void awaitStepDownAcks(long deadlineNanos) {
         // This counts the members whose link to this leader is still open. They acknowledge by closing it.
-        AtomicInteger dependents =
-                Objects.requireNonNull(node.leadership()).links().dependents();
-        while (dependents.get() > 0 && System.nanoTime() - deadlineNanos < 0) {
+        AtomicInteger linkedMembers =
+                Objects.requireNonNull(node.leaderTracker()).links().dependents();
+        while (linkedMembers.get() > 0 && System.nanoTime() - deadlineNanos < 0) {
             LockSupport.parkNanos(POLL_NANOS);
         }
     }
@@ -213,7 +216,7 @@ final class LeadershipTransfer {
         if (request.isExpired()) {
             throw new IOException("the leader is busy, and has not started the leadership transfer; retry later");
         }
-        while (node.longScriptLocks().isAnyHeld() || !node.tryBecome(ReplicationRole.LOADING)) {
+        while (node.longScriptLocks().isAnyHeld() || !node.tryChangeRole(ReplicationRole.LOADING)) {
             LockSupport.parkNanos(POLL_NANOS);
             if (request.isExpired() || Thread.currentThread().isInterrupted()) {
                 throw new IOException("a script is running on the leader, which keeps its leadership; retry after the"
@@ -248,7 +251,7 @@ final class LeadershipTransfer {
             } else if (request.reason() == Reason.DISK_RESERVE
                     && (response.isBelowDiskReserve() || !diskLatencies.isFast(name))) {
                 rejectionReasons.add(name + " is not known to have a fast disk with space");
-            } else if (hasEnoughMemory(response.capabilities().memoryBytesMax(), request.reason())) {
+            } else if (isMemoryLimitAcceptable(response.capabilities().memoryBytesMax(), request.reason())) {
                 suitable.add(name);
             } else {
                 rejectionReasons.add(name + " has a memory.max of "
@@ -262,16 +265,16 @@ final class LeadershipTransfer {
         }
         // Speed matters more than space: a slow disk delays all requests, while a disk below its reserve causes only
         // some to be refused.
-        List<String> fast = preferring(suitable, name -> !diskLatencies.isSlow(name));
+        List<String> fast = matchingOrAll(suitable, name -> !diskLatencies.isSlow(name));
         return suitable.isEmpty()
                 ? voters
-                : preferring(
+                : matchingOrAll(
                         fast,
                         name -> !Objects.requireNonNull(responses.get(name)).isBelowDiskReserve());
     }
 
     /** The voters that meet a condition, or all if none does. */
-    private static List<String> preferring(List<String> voters, Predicate<String> condition) {
+    private static List<String> matchingOrAll(List<String> voters, Predicate<String> condition) {
         List<String> preferred = voters.stream().filter(condition).toList();
         return preferred.isEmpty() ? voters : preferred;
     }
@@ -295,7 +298,7 @@ final class LeadershipTransfer {
      * Returns whether a successor's limit holds the data. If not, the limit must be larger than this member's for
      * OUT_OF_MEMORY, and otherwise not smaller.
      */
-    private boolean hasEnoughMemory(long limitBytes, Reason reason) {
+    private boolean isMemoryLimitAcceptable(long limitBytes, Reason reason) {
         long ownLimitBytes = capabilitiesCache.own().memoryBytesMax();
         return limitBytes >= node.budget().usedBytes()
                 || (reason == Reason.OUT_OF_MEMORY

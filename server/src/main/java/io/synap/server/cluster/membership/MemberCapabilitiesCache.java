@@ -42,7 +42,7 @@ final class MemberCapabilitiesCache {
 
     /** Requests the status of a member, and remembers its capabilities. */
     MemberStatus fetchStatus(String name) throws IOException {
-        MemberStatus response = raftClient.fetchStatus(name);
+        MemberStatus response = raftClient.fetchMemberStatus(name);
         capabilitiesByMember.put(name, response.capabilities());
         return response;
     }
@@ -60,7 +60,7 @@ final class MemberCapabilitiesCache {
             for (String name : names) {
                 executor.execute(() -> {
                     try {
-                        responses.put(name, raftClient.fetchStatus(name));
+                        responses.put(name, raftClient.fetchMemberStatus(name));
                     } catch (IOException e) {
                         LOG.debug("{} does not answer", name, e);
                     }

@@ -61,7 +61,7 @@ public final class MemberFullSync implements AutoCloseable {
     private int failedSourceChecks;
 
     /** Whether the source was a member of this cluster at the last check. */
-    private boolean isSourceMember;
+    private boolean sourceIsClusterMember;
 
     /**
      * Whether a member has streamed its log to this server since the start, which proves that the local data belongs to
@@ -96,14 +96,14 @@ public final class MemberFullSync implements AutoCloseable {
         this.self = config.node();
         this.node = node;
         this.persistence = persistence;
-        this.promotion = promotion(config, storage());
+        this.promotion = newPromotionPolicy(config, storage());
         this.leaderTracker = new SpareLeaderTracker(raftClient, node, capabilities, ports);
         this.replication = replication;
         this.restart = restart;
     }
 
     /** Creates the policy that decides whether this server may become a voter. */
-    static VoterPromotion promotion(ClusterConfig config, ReplicationStorage storage) {
+    static VoterPromotion newPromotionPolicy(ClusterConfig config, ReplicationStorage storage) {
         return new VoterPromotion(storage.files(), storage.directory(), config.spare(), config.replaceAfterSeconds());
     }
 
@@ -113,13 +113,13 @@ public final class MemberFullSync implements AutoCloseable {
 
     private void run() {
         MemberStatus catchUpTarget = null;
-        String clusterId = raftClient.id();
+        String clusterId = raftClient.clusterIdText();
         // The first source check is due at once, because it fetches the authentication token that the source may
         // require.
         long lastCheckNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS);
         try (leaderTracker) {
             leaderTracker.start();
-            while (awaitPoll()) {
+            while (sleepUntilNextPoll()) {
                 isDataAccepted |= isStreamingFromMember();
                 SpareLeaderTracker.LeaderView leaderView =
                         leaderTracker.poll(storage().sequences(), isDataAccepted);
@@ -128,10 +128,10 @@ public final class MemberFullSync implements AutoCloseable {
                     switchSourceIfLost(leaderView);
                     lastCheckNanos = System.nanoTime();
                 }
-                if (!clusterId.equals(raftClient.id())) {
+                if (!clusterId.equals(raftClient.clusterIdText())) {
                     // The cluster was recovered from quorum loss and has started another Raft log, so the target's
                     // index is no longer valid.
-                    clusterId = raftClient.id();
+                    clusterId = raftClient.clusterIdText();
                     catchUpTarget = null;
                     continue;
                 }
@@ -140,17 +140,17 @@ public final class MemberFullSync implements AutoCloseable {
                     continue;
                 }
                 // A null view means that no leader has responded, so the target must come from another member.
-                if (leaderView == null && isNeededForElection()) {
-                    catchUpTarget = fetchMemberStatus(true);
+                if (leaderView == null && isVoterOfLeaderlessGroup()) {
+                    catchUpTarget = fetchCatchUpTarget(true);
                 } else if (catchUpTarget == null) {
-                    catchUpTarget = leaderView == null ? fetchMemberStatus(false) : leaderView.memberStatus();
+                    catchUpTarget = leaderView == null ? fetchCatchUpTarget(false) : leaderView.memberStatus();
                 }
                 if (catchUpTarget != null && hasCaughtUpWith(catchUpTarget)) {
                     ClusterStatus status = leaderView == null ? fetchClusterStatus() : leaderView.status();
                     AppliedIndex index = Objects.requireNonNull(catchUpTarget.appliedIndex());
                     if (status != null
                             && hasClusterData(status)
-                            && canVote(status)
+                            && isListedOrHasVacancy(status)
                             && hasHistoryFiles()
                             && canResumeAt(index)) {
                         restartAsVoter(index, status);
@@ -163,7 +163,7 @@ public final class MemberFullSync implements AutoCloseable {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
             if (closing.getCount() > 0) {
-                var _ = node.fault(e);
+                var _ = node.failStop(e);
             } else {
                 LOG.debug("the full sync has ended while the server stops", e);
             }
@@ -175,12 +175,12 @@ public final class MemberFullSync implements AutoCloseable {
      * for a while. The next leader holds back published messages only briefly, and this server must register its
      * subscribers within that time.
      */
-    private boolean awaitPoll() throws InterruptedException {
+    private boolean sleepUntilNextPoll() throws InterruptedException {
         for (long waitedMillis = 0; waitedMillis < POLL_MILLIS; waitedMillis += LeaderTracker.LEADER_POLL_MILLIS) {
             if (closing.await(LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 return false;
             }
-            if (Objects.requireNonNull(node.leadership()).links().toLeader() != null) {
+            if (Objects.requireNonNull(node.leaderTracker()).links().toLeader() != null) {
                 fastPollsLeft = FAST_POLLS_MAX;
             } else if (fastPollsLeft > 0) {
                 fastPollsLeft--;
@@ -195,8 +195,8 @@ public final class MemberFullSync implements AutoCloseable {
      * only the lost leader had applied it, while the others need this server's vote to elect a leader. Resuming at an
      * earlier target is safe, because the local Raft log keeps all entries that this voter has acknowledged.
      */
-    private boolean isNeededForElection() throws IOException {
-        ClusterStatus status = RaftNode.hasRaftLog(storage(), raftClient.id()) ? fetchClusterStatus() : null;
+    private boolean isVoterOfLeaderlessGroup() throws IOException {
+        ClusterStatus status = RaftNode.hasRaftLog(storage(), raftClient.clusterIdText()) ? fetchClusterStatus() : null;
         return status != null && status.leader().isEmpty();
     }
 
@@ -205,7 +205,7 @@ public final class MemberFullSync implements AutoCloseable {
         return leaderView != null
                 && node.role() == ReplicationRole.REPLICA
                 && (!replication.isConnected()
-                        || !Objects.requireNonNull(node.leadership()).hasLeaderContact());
+                        || !Objects.requireNonNull(node.leaderTracker()).hasLeaderContact());
     }
 
     /**
@@ -215,7 +215,7 @@ public final class MemberFullSync implements AutoCloseable {
      */
     private boolean hasClusterData(ClusterStatus status) throws IOException {
         return isStreamingFromMember()
-                || (status.leader().isEmpty() && RaftNode.hasRaftLog(storage(), raftClient.id()));
+                || (status.leader().isEmpty() && RaftNode.hasRaftLog(storage(), raftClient.clusterIdText()));
     }
 
     private boolean hasCaughtUpWith(MemberStatus member) {
@@ -223,11 +223,11 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     private boolean isStreamingFromMember() {
-        return isSourceMember && replication.isStreaming();
+        return sourceIsClusterMember && replication.isStreaming();
     }
 
     /** Returns whether the cluster lists this server already, or needs another voter. */
-    private boolean canVote(ClusterStatus status) {
+    private boolean isListedOrHasVacancy(ClusterStatus status) {
         try {
             if (status.member(self).isPresent()
                     || promotion.vacancy(raftClient, self, status).isPresent()) {
@@ -254,7 +254,7 @@ public final class MemberFullSync implements AutoCloseable {
      * source may have lacked a file that another member has.
      */
     private boolean hasHistoryFiles() {
-        boolean complete = replication.hasHistoryFiles();
+        boolean complete = replication.hasAllObtainableHistoryFiles();
         if (!complete && !hasLoggedMissingFiles) {
             LOG.info("this server does not vote before it has fetched its missing history files");
             hasLoggedMissingFiles = true;
@@ -267,7 +267,7 @@ public final class MemberFullSync implements AutoCloseable {
      * leader its source may be behind the entries that the voter had applied.
      */
     private boolean canResumeAt(AppliedIndex index) throws IOException {
-        boolean resumes = RaftNode.canResumeAt(storage(), raftClient.id(), index);
+        boolean resumes = RaftNode.canResumeAt(storage(), raftClient.clusterIdText(), index);
         if (!resumes && !hasLoggedMissingEntries) {
             LOG.warn("this server does not vote before a member has the entries that it had applied; start the others");
             hasLoggedMissingEntries = true;
@@ -282,20 +282,20 @@ public final class MemberFullSync implements AutoCloseable {
     private void switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView leaderView) throws IOException {
         String candidateAddress = null;
         String token = "";
-        isSourceMember = false;
+        sourceIsClusterMember = false;
         for (ClusterMember member : raftClient.otherMembers(self)) {
             try {
                 if ((leaderView != null && leaderView.isUnreachable(member.name()))
-                        || raftClient.discover(member) != RaftGroupClient.BootstrapStage.EXISTS) {
+                        || raftClient.discoverAndAdoptCluster(member) != RaftGroupClient.BootstrapStage.EXISTS) {
                     continue;
                 }
                 ShardSequenceVector ownSequences = storage().sequences();
-                MemberStatus memberStatus = raftClient.fetchStatus(member.name());
+                MemberStatus memberStatus = raftClient.fetchMemberStatus(member.name());
                 String address = member.host() + ":" + memberStatus.replicationPort();
                 if (address.equals(persistence.replicaOfState().primary())) {
                     replication.setSourceToken(memberStatus.requiresToken() ? memberStatus.token() : "");
                     failedSourceChecks = 0;
-                    isSourceMember = true;
+                    sourceIsClusterMember = true;
                     return;
                 }
                 // Skip a member that is behind this server, because it would resend all data.
@@ -321,33 +321,33 @@ public final class MemberFullSync implements AutoCloseable {
         failedSourceChecks = 0;
         replication.setSourceToken(token);
         replication.switchSource(persistence.replicaOfState().withPrimary(candidateAddress, /* replaceData= */ true));
-        isSourceMember = true;
+        sourceIsClusterMember = true;
     }
 
     /**
      * Returns the status of any other member, or null if none with an applied index responds.
      *
-     * @param reachedOnly skips members at whose index this server cannot resume yet; without a leader, the source
+     * @param resumableOnly skips members at whose index this server cannot resume yet; without a leader, the source
      *     applies no further entries
      */
-    private @Nullable MemberStatus fetchMemberStatus(boolean reachedOnly) throws IOException {
+    private @Nullable MemberStatus fetchCatchUpTarget(boolean resumableOnly) throws IOException {
         for (ClusterMember other : raftClient.otherMembers(self)) {
-            MemberStatus status = statusOf(other);
+            MemberStatus status = tryFetchStatus(other);
             if (status == null) {
                 continue;
             }
             AppliedIndex index = status.appliedIndex();
-            if (index != null && (!reachedOnly || (hasCaughtUpWith(status) && canResumeAt(index)))) {
+            if (index != null && (!resumableOnly || (hasCaughtUpWith(status) && canResumeAt(index)))) {
                 return status;
             }
         }
         return null;
     }
 
-    private @Nullable MemberStatus statusOf(ClusterMember member) {
+    private @Nullable MemberStatus tryFetchStatus(ClusterMember member) {
         try {
-            return raftClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS
-                    ? raftClient.fetchStatus(member.name())
+            return raftClient.discoverAndAdoptCluster(member) == RaftGroupClient.BootstrapStage.EXISTS
+                    ? raftClient.fetchMemberStatus(member.name())
                     : null;
         } catch (IOException | RuntimeException e) {
             LOG.debug("{} does not answer", member.name(), e);
@@ -357,7 +357,7 @@ public final class MemberFullSync implements AutoCloseable {
 
     private @Nullable ClusterStatus fetchClusterStatus() {
         try {
-            return raftClient.status();
+            return raftClient.fetchClusterStatus();
         } catch (IOException e) {
             LOG.debug("no member answers", e);
             return null;
@@ -377,8 +377,8 @@ public final class MemberFullSync implements AutoCloseable {
         // Do not move a voter's stored applied index backwards. Without a leader, the target can come from a lagging
         // member, and lie before the start of the local Raft log.
         if (status.member(self).isEmpty()
-                || !RaftNode.hasAppliedAfter(storage(), raftClient.id(), appliedIndex.index())) {
-            RaftNode.installConfiguration(storage(), raftClient.id(), self, appliedIndex, status);
+                || !RaftNode.hasAppliedAfter(storage(), raftClient.clusterIdText(), appliedIndex.index())) {
+            RaftNode.installConfiguration(storage(), raftClient.clusterIdText(), self, appliedIndex, status);
             appliedIndex.write(storage().files(), storage().directory());
         }
         LOG.info(

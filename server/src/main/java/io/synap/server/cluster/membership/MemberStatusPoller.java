@@ -68,7 +68,7 @@ final class MemberStatusPoller implements AutoCloseable {
         this.raftClient = raftClient;
         this.node = node;
         this.capabilitiesCache = capabilitiesCache;
-        this.leaderTracker = Objects.requireNonNull(node.leadership());
+        this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
     }
 
     /** Called before the start, if the folder of this member belongs to no cluster yet. */
@@ -113,7 +113,7 @@ final class MemberStatusPoller implements AutoCloseable {
                         || leaderTracker.servers().size() <= others.size()
                         || (node.role() == ReplicationRole.PRIMARY
                                 && node.history().isUsed())) {
-                    leaderTracker.setReachableMembers(fetchLiveMembers(others));
+                    leaderTracker.setReachableMembers(fetchLiveMembersAndRecordDiskSpace(others));
                 }
             }
         } catch (InterruptedException e) {
@@ -121,7 +121,7 @@ final class MemberStatusPoller implements AutoCloseable {
         }
     }
 
-    private Map<String, LeaderTracker.Server> fetchLiveMembers(List<ClusterMember> others) {
+    private Map<String, LeaderTracker.Server> fetchLiveMembersAndRecordDiskSpace(List<ClusterMember> others) {
         Map<String, LeaderTracker.Server> liveMembers = new HashMap<>();
         String fullMember = "";
         // Count this member as having space; NodeHistory checks its disk.
@@ -152,10 +152,11 @@ final class MemberStatusPoller implements AutoCloseable {
                 try {
                     if (leaderTracker.isLeader(leaderTracker.self())) {
                         if (knowsAllSpares()) {
-                            raiseLevel(commonFeatureLevel());
+                            raiseFeatureLevel(fetchCommonFeatureLevel());
                         }
                     } else if (leader != null && round == 0) {
-                        compareLimits(syncWithLeader(leader.name()).capabilities(), leader.name());
+                        warnIfLimitsDiffer(
+                                fetchLeaderStatusAndSyncClock(leader.name()).capabilities(), leader.name());
                     }
                 } catch (IOException | SynapException e) {
                     LOG.debug("a member does not answer", e);
@@ -169,14 +170,14 @@ final class MemberStatusPoller implements AutoCloseable {
     }
 
     /** Fetches the leader's status, and adopts its time. */
-    MemberStatus syncWithLeader(String leader) throws IOException {
+    MemberStatus fetchLeaderStatusAndSyncClock(String leader) throws IOException {
         long startNanos = System.nanoTime();
         MemberStatus response = capabilitiesCache.fetchStatus(leader);
         long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
         if (response.time().estimated()) {
             throw new IOException(leader + " does not know the time of the cluster yet");
         }
-        followTime(leader, response.time(), roundTripMillis);
+        adoptLeaderTime(leader, response.time(), roundTripMillis);
         return response;
     }
 
@@ -185,9 +186,9 @@ final class MemberStatusPoller implements AutoCloseable {
      *
      * @param ageMillisMax the maximum age of the reading, which is the round-trip time
      */
-    private synchronized void followTime(String leader, ClusterTime time, long ageMillisMax) {
+    private synchronized void adoptLeaderTime(String leader, ClusterTime time, long ageMillisMax) {
         if (leaderTracker.isLeader(leader)) {
-            node.time().follow(time, ageMillisMax);
+            node.time().followLeader(time, ageMillisMax);
         }
     }
 
@@ -196,10 +197,10 @@ final class MemberStatusPoller implements AutoCloseable {
      *
      * @throws IOException if this member only has an estimate of the cluster time, and no quorum responds
      */
-    synchronized void onElected() throws IOException {
+    synchronized void becomeClusterTimeSource() throws IOException {
         electedNanos = System.nanoTime();
         ClusterTimeResolver.resolve(node.time(), raftClient.otherMembers(leaderTracker.self()), this::fetchTime);
-        node.time().lead(node.engine().time());
+        node.time().becomeLeader(node.engine().time());
     }
 
     /**
@@ -210,7 +211,7 @@ final class MemberStatusPoller implements AutoCloseable {
         long deadline = System.nanoTime() + MEMBER_START_TIMEOUT_NANOS;
         while (true) {
             try {
-                return raftClient.fetchStatus(other.name()).time();
+                return raftClient.fetchMemberStatus(other.name()).time();
             } catch (IOException e) {
                 if (System.nanoTime() - deadline > 0 || closing.getCount() == 0) {
                     throw e;
@@ -224,7 +225,7 @@ final class MemberStatusPoller implements AutoCloseable {
      * Warns if this member's limits differ from the leader's. All members apply the leader's commands regardless of
      * their own limits, but could refuse the same commands after a failover.
      */
-    private void compareLimits(MemberCapabilities leader, String name) {
+    private void warnIfLimitsDiffer(MemberCapabilities leader, String name) {
         List<String> current = capabilitiesCache.own().differences(leader);
         if (!current.equals(loggedDifferences)) {
             loggedDifferences = current;
@@ -243,11 +244,11 @@ final class MemberStatusPoller implements AutoCloseable {
      * stored level. During a bootstrap, it waits briefly for all members and returns their common level, so that a
      * fresh cluster supports all commands at once.
      */
-    int levelAtElection() {
+    int resolveFeatureLevelAtElection() {
         long deadline = System.nanoTime() + MEMBER_START_TIMEOUT_NANOS;
         while (isBootstrapping() && System.nanoTime() - deadline < 0 && closing.getCount() > 0) {
             try {
-                return commonFeatureLevel();
+                return fetchCommonFeatureLevel();
             } catch (IOException e) {
                 LOG.debug("cannot fetch the feature level of a member", e);
                 LockSupport.parkNanos(RETRY_NANOS);
@@ -257,7 +258,7 @@ final class MemberStatusPoller implements AutoCloseable {
     }
 
     /** The highest feature level that all members and spares understand. */
-    private int commonFeatureLevel() throws IOException {
+    private int fetchCommonFeatureLevel() throws IOException {
         int level = FeatureLevel.MAX;
         if (node.featureLevel().allows(level)) {
             return level;
@@ -266,13 +267,13 @@ final class MemberStatusPoller implements AutoCloseable {
             level = Math.min(
                     level, capabilitiesCache.fetchStatus(name).capabilities().levelMax());
         }
-        for (SpareNodeStatus spare : raftClient.spares(leaderTracker.self())) {
+        for (SpareNodeStatus spare : raftClient.fetchSpares(leaderTracker.self())) {
             level = Math.min(level, spare.capabilities().levelMax());
         }
         return level;
     }
 
-    void raiseLevel(int level) {
+    void raiseFeatureLevel(int level) {
         if (!node.isNonLeaderMember() && !node.featureLevel().allows(level)) {
             LOG.info("all members understand feature level {}; earlier versions cannot join from here on", level);
             node.featureLevel().raise(level);

@@ -62,36 +62,36 @@ public final class ReplicatedSettingsStore {
         this.node = node;
         this.attempts = new RpcAttempts(node, "settings");
         this.liveSettings = liveSettings;
-        if (node.leadership() != null) {
-            liveSettings.setClock(node.time().wall());
-            node.records().onChange(this::recordChanged);
-            recordChanged(RECORD);
+        if (node.leaderTracker() != null) {
+            liveSettings.setClock(node.time().clientClock());
+            node.records().onChange(this::onRecordChanged);
+            onRecordChanged(RECORD);
         }
     }
 
     /** Registers the RPC handlers and starts replicating changes. */
-    public void connect(GlobalStateSync sync) {
-        sync.rpc().on(READ_RPC, in -> handleRead(sync, in));
-        sync.rpc().on(WRITE_RPC, in -> handleWrite(sync, in));
+    public void startReplicating(GlobalStateSync sync) {
+        sync.rpc().registerHandler(READ_RPC, in -> handleRead(sync, in));
+        sync.rpc().registerHandler(WRITE_RPC, in -> handleWrite(sync, in));
         sync.onPull(RECORD, () -> pullFromFirstGroup(sync));
         sync.schedulePeriodic("pending settings", () -> {
-            Map<String, TimedValue> pending = liveSettings.pending();
+            Map<String, TimedValue> pending = liveSettings.pendingChanges();
             if (sync.isEnabled()
                     && !pending.isEmpty()
-                    && !send(sync, pending, /* direct= */ false, System.nanoTime())) {
+                    && !tryCommitOnFirstGroup(sync, pending, /* direct= */ false, System.nanoTime())) {
                 throw new SynapException(ErrorCode.FEATURE_NOT_READY);
             }
         });
         liveSettings.setReplicator(changes -> {
             long beginNanos = System.nanoTime();
-            return sync.rpc().start(_ -> commit(sync, changes, beginNanos));
+            return sync.rpc().start(_ -> commitDirectChanges(sync, changes, beginNanos));
         });
     }
 
-    private boolean commit(GlobalStateSync sync, Map<String, String> changes, long beginNanos)
+    private boolean commitDirectChanges(GlobalStateSync sync, Map<String, String> changes, long beginNanos)
             throws IOException, InterruptedException {
         boolean committed = (sync.isFirstGroup() || sync.isEnabled())
-                && send(sync, liveSettings.withTimestamps(changes), /* direct= */ true, beginNanos);
+                && tryCommitOnFirstGroup(sync, liveSettings.withTimestamps(changes), /* direct= */ true, beginNanos);
         if (!committed) {
             LOG.warn(
                     "{} holds only on this member until the cluster has feature level {}",
@@ -102,12 +102,14 @@ public final class ReplicatedSettingsStore {
     }
 
     /** Commits changes, within a deadline that includes their time in the job queue. Returns false if a group lacks the feature level. */
-    private boolean send(GlobalStateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
+    private boolean tryCommitOnFirstGroup(
+            GlobalStateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
             throws IOException, InterruptedException {
         int level = requiredFeatureLevel(changes);
         if (level > FeatureLevel.SHARED_STATE) {
-            await(FEATURE_LEVEL_TIMEOUT_MILLIS, () -> node.featureLevel().allows(level));
-            if (!node.featureLevel().allows(level) || !node.groups().othersAllow(level)) {
+            awaitConditionOrTimeout(
+                    FEATURE_LEVEL_TIMEOUT_MILLIS, () -> node.featureLevel().allows(level));
+            if (!node.featureLevel().allows(level) || !node.groups().otherGroupsSupportLevel(level)) {
                 return false;
             }
         }
@@ -124,10 +126,10 @@ public final class ReplicatedSettingsStore {
             sync.notifyGroups(RECORD);
             // Wait until the local record contains the committed values, so that merging them changes nothing. A
             // follower applies the commit a moment later, and its client must read its own write.
-            await(
+            awaitConditionOrTimeout(
                     LeaderTracker.STALENESS_MILLIS_MAX,
                     () -> storedValues().equals(mergeWithStored(committed, /* direct= */ false)));
-            recordChanged(RECORD);
+            onRecordChanged(RECORD);
             return true;
         } catch (SynapException e) {
             if (e.code() == ErrorCode.FEATURE_NOT_READY || e.code() == ErrorCode.NOT_SUPPORTED) {
@@ -154,7 +156,7 @@ public final class ReplicatedSettingsStore {
     }
 
     private Body handleWrite(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
-        await(FEATURE_LEVEL_TIMEOUT_MILLIS, sync::isEnabled);
+        awaitConditionOrTimeout(FEATURE_LEVEL_TIMEOUT_MILLIS, sync::isEnabled);
         // This throws unless all members support replicated settings.
         node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
         writeLock.lockInterruptibly();
@@ -206,7 +208,7 @@ public final class ReplicatedSettingsStore {
         LOG.info("the replicated settings are {}", values);
     }
 
-    private synchronized void recordChanged(String name) {
+    private synchronized void onRecordChanged(String name) {
         if (name.equals(RECORD)) {
             liveSettings.applyCommitted(storedValues());
         }
@@ -250,13 +252,15 @@ public final class ReplicatedSettingsStore {
         for (int remaining = in.readInt(); remaining > 0; remaining--) {
             values.put(
                     ShardGroupRpcCodec.readString(in),
+                    // The fields are the setting's path, its value as text, and the timestamp of the change.
                     new TimedValue(ShardGroupRpcCodec.readString(in), in.readLong()));
         }
         return values;
     }
 
     /** Waits until a condition on the system records holds, or the timeout expires. */
-    private synchronized void await(long timeoutMillis, BooleanSupplier condition) throws InterruptedException {
+    private synchronized void awaitConditionOrTimeout(long timeoutMillis, BooleanSupplier condition)
+            throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());

@@ -78,7 +78,7 @@ final class SpareLeaderTracker implements Closeable {
             RaftGroupClient raftClient, DataNode node, Supplier<MemberCapabilities> capabilities, ClientPorts ports) {
         this.raftClient = raftClient;
         this.capabilities = capabilities;
-        this.leaderTracker = Objects.requireNonNull(node.leadership());
+        this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
         this.self = raftClient.member(leaderTracker.self());
         this.poller = new MemberStatusPoller(
                 raftClient, node, new MemberCapabilitiesCache(raftClient, leaderTracker.self(), capabilities));
@@ -127,14 +127,15 @@ final class SpareLeaderTracker implements Closeable {
         // Before the first successful poll, learn the cluster's id and members from any member that responds.
         for (ClusterMember other : raftClient.otherMembers(self.name())) {
             try {
-                if (lastView != null || raftClient.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
+                if (lastView != null
+                        || raftClient.discoverAndAdoptCluster(other) == RaftGroupClient.BootstrapStage.EXISTS) {
                     break;
                 }
             } catch (IOException e) {
                 LOG.debug("{} does not answer", other.name(), e);
             }
         }
-        ClusterStatus status = raftClient.status();
+        ClusterStatus status = raftClient.fetchClusterStatus();
         if (status.leader().isEmpty() || status.leader().equals(self.name())) {
             throw new IOException("the cluster has no leader");
         }
@@ -167,7 +168,7 @@ final class SpareLeaderTracker implements Closeable {
         leaderTracker.add(
                 new LeaderTracker.Server(leader.name(), leader.host(), memberStatus.clients(), memberStatus.token()));
         if (!isSameLeader) {
-            var _ = poller.syncWithLeader(leader.name());
+            var _ = poller.fetchLeaderStatusAndSyncClock(leader.name());
         }
         // A partitioned leader still responds. Only a higher applied index proves that it still led after the previous
         // poll.

@@ -57,11 +57,11 @@ public final class RebalanceClient {
         long deadline = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
         while (true) {
             try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
-                return RebalanceCodec.read(ShardGroupRpcClient.bodyOf(coordinator.call(rpcName, body)));
+                return RebalanceCodec.read(ShardGroupRpcClient.unwrapResponse(coordinator.call(rpcName, body)));
             } catch (RpcRefusedException e) {
                 ShardGroupTopology topology = clientFactory.node().groups();
                 if (topology.recognition().isCopy()
-                        || topology.allows(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
+                        || topology.supportsLevel(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
                     throw e;
                 }
                 throw new SynapException(

@@ -60,10 +60,10 @@ public final class RebalanceCoordinator {
     // Confined to the coordinator thread.
 
     /** The groups that are known to have had shards. */
-    private final Set<Integer> usedGroups = new HashSet<>();
+    private final Set<Integer> groupsThatHadShards = new HashSet<>();
 
     /** The move that has failed once while all groups were available. */
-    private @Nullable Move retriedMove;
+    private @Nullable Move moveFailedOnce;
 
     private RebalanceCoordinator(ShardGroupRpcClient rpc, ShardGroupAdmin admin, boolean isAutomatic) {
         this.node = rpc.node();
@@ -81,13 +81,13 @@ public final class RebalanceCoordinator {
      */
     public static MetricSource start(ShardGroupRpcClient rpc, ShardGroupAdmin admin, boolean isAutomatic) {
         RebalanceCoordinator coordinator = new RebalanceCoordinator(rpc, admin, isAutomatic);
-        rpc.on(START_RPC, coordinator::handleStart);
-        rpc.on(STATUS_RPC, _ -> coordinator.respond(coordinator.store.get()));
-        rpc.on(
+        rpc.registerHandler(START_RPC, coordinator::handleStart);
+        rpc.registerHandler(STATUS_RPC, _ -> coordinator.respondAfterCommit(coordinator.store.get()));
+        rpc.registerHandler(
                 CANCEL_RPC,
-                _ -> coordinator.respond(
+                _ -> coordinator.respondAfterCommit(
                         coordinator.store.change(last -> last.isRunning() ? last.withState(State.CANCELLED) : last)));
-        var _ = rpc.run(coordinator::run);
+        var _ = rpc.tryRunInBackground(coordinator::run);
         return new RebalanceMetrics(coordinator.store, coordinator.topology);
     }
 
@@ -107,18 +107,18 @@ public final class RebalanceCoordinator {
         }
         ShardDistribution distribution;
         try {
-            distribution = measure(groupNumbers, Set.of());
+            distribution = fetchDistribution(groupNumbers, Set.of());
         } catch (IOException e) {
             throw new SynapException(ErrorCode.CLUSTER_REFUSED, e.getMessage() + "; nothing was moved");
         }
         RebalancePlan plan = RebalancePlanner.plan(distribution, drainedGroups);
         if (isDryRun) {
-            return respond(
+            return respondAfterCommit(
                     new Rebalance(0, State.PLANNED, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, ""));
         }
         State state = plan.moves().isEmpty() && !distribution.isMigrating() ? State.DONE : State.RUNNING;
         // without() lists the groups to drain, and the empty string means that the rebalance waits for nothing.
-        return respond(store.change(last -> last.isRunning()
+        return respondAfterCommit(store.change(last -> last.isRunning()
                         && last.groups().equals(groupNumbers)
                         && last.without().equals(drainedGroups)
                 ? last
@@ -126,7 +126,7 @@ public final class RebalanceCoordinator {
                         last.id() + 1, state, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, "")));
     }
 
-    private Body respond(Rebalance rebalance) throws IOException, InterruptedException {
+    private Body respondAfterCommit(Rebalance rebalance) throws IOException, InterruptedException {
         rpc.awaitCommitted();
         return out -> RebalanceCodec.write(out, rebalance);
     }
@@ -156,7 +156,7 @@ public final class RebalanceCoordinator {
     }
 
     private void step() throws IOException, InterruptedException {
-        List<Integer> joined = isAutomatic ? joinedGroups() : List.of();
+        List<Integer> joined = isAutomatic ? findNewlyJoinedGroups() : List.of();
         if (!joined.isEmpty()) {
             LOG.info("the groups {} have joined, so the shards are rebalanced", joined);
             var _ = store.change(last -> withJoinedGroups(last, joined));
@@ -182,20 +182,20 @@ public final class RebalanceCoordinator {
     }
 
     /** The groups that have never had a shard, can take some, and have not been part of the last rebalance. */
-    private List<Integer> joinedGroups() throws InterruptedException {
+    private List<Integer> findNewlyJoinedGroups() throws InterruptedException {
         List<Integer> joined = new ArrayList<>();
-        for (int group : topology.others()) {
+        for (int group : topology.otherGroups()) {
             if (store.cached().groups().contains(group)
-                    || usedGroups.contains(group)
+                    || groupsThatHadShards.contains(group)
                     || topology.leader(group) == null
-                    || !topology.allows(group, node.featureLevel().get())) {
+                    || !topology.supportsLevel(group, node.featureLevel().get())) {
                 continue;
             }
             try {
                 if (ShardSizeReport.fetch(rpc, group).isUnused()) {
                     joined.add(group);
                 } else {
-                    usedGroups.add(group);
+                    groupsThatHadShards.add(group);
                 }
             } catch (IOException e) {
                 LOG.debug("group {} is asked again whether it has had shards", group, e);
@@ -252,12 +252,12 @@ public final class RebalanceCoordinator {
 
     private void migrate(Rebalance rebalance, Move move) throws IOException, InterruptedException {
         try {
-            var _ = admin.move(move.shard(), move.to());
+            var _ = admin.migrateShard(move.shard(), move.to());
         } catch (IOException | SynapException e) {
-            onFailure(rebalance, move, String.valueOf(e.getMessage()));
+            retryOrFailMove(rebalance, move, String.valueOf(e.getMessage()));
             return;
         }
-        retriedMove = null;
+        moveFailedOnce = null;
         // Record the move even if the rebalance was cancelled meanwhile.
         var _ = store.change(
                 current -> current.id() == rebalance.id() ? current.withMoveEnded(move, MoveState.DONE, "") : current);
@@ -267,13 +267,14 @@ public final class RebalanceCoordinator {
      * Marks a move as failed after its second failure. A failure does not count while a group is unavailable or another
      * migration is running.
      */
-    private void onFailure(Rebalance rebalance, Move move, String reason) throws IOException, InterruptedException {
+    private void retryOrFailMove(Rebalance rebalance, Move move, String reason)
+            throws IOException, InterruptedException {
         if (!isActiveCoordinator() || measureOrRecordBlocker(rebalance) == null) {
-            retriedMove = null;
-        } else if (!move.equals(retriedMove)) {
-            retriedMove = move;
+            moveFailedOnce = null;
+        } else if (!move.equals(moveFailedOnce)) {
+            moveFailedOnce = move;
         } else {
-            retriedMove = null;
+            moveFailedOnce = null;
             LOG.warn("the rebalance leaves shard {} in group {}: {}", move.shard(), move.from(), reason);
             // Drop the pending moves too, so that the next step plans again without this shard.
             updateIfRunning(
@@ -291,7 +292,7 @@ public final class RebalanceCoordinator {
             throws IOException, InterruptedException {
         String reason;
         try {
-            ShardDistribution distribution = measure(rebalance.groups(), rebalance.failedShards());
+            ShardDistribution distribution = fetchDistribution(rebalance.groups(), rebalance.failedShards());
             if (!distribution.isMigrating()) {
                 return distribution;
             }
@@ -304,9 +305,9 @@ public final class RebalanceCoordinator {
         return null;
     }
 
-    private ShardDistribution measure(List<Integer> groupNumbers, Set<Integer> failedShards)
+    private ShardDistribution fetchDistribution(List<Integer> groupNumbers, Set<Integer> failedShards)
             throws IOException, InterruptedException {
-        List<GroupOverview> overviews = admin.list().stream()
+        List<GroupOverview> overviews = admin.fetchGroupOverviews().stream()
                 .filter(overview -> groupNumbers.contains(overview.number()))
                 .toList();
         return ShardDistribution.fetch(rpc, overviews, failedShards);
@@ -320,7 +321,7 @@ public final class RebalanceCoordinator {
     }
 
     private List<Integer> allGroups() {
-        return Stream.concat(Stream.of(topology.ownGroup()), topology.others().stream())
+        return Stream.concat(Stream.of(topology.ownGroup()), topology.otherGroups().stream())
                 .sorted()
                 .toList();
     }

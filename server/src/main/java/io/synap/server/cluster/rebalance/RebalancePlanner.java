@@ -126,7 +126,7 @@ final class RebalancePlanner {
     }
 
     private void computePlacement() {
-        largeShards.forEach(shard -> drain(shard, Comparator.comparingLong(this::load)));
+        largeShards.forEach(shard -> moveIfGroupIsDraining(shard, Comparator.comparingLong(this::plannedLoad)));
         if (isUneven()) {
             int steps = 0;
             while (steps < STEPS_MAX && (applyBestMove() || applyBestSwap())) {
@@ -137,22 +137,23 @@ final class RebalancePlanner {
                 .filter(shard -> !largeShards.contains(shard))
                 .sorted(Comparator.comparingInt(Shard::index).reversed())
                 .toList();
-        smallShards.forEach(shard -> drain(shard, Comparator.comparingInt(this::shardCount)));
+        smallShards.forEach(shard -> moveIfGroupIsDraining(shard, Comparator.comparingInt(this::plannedShardCount)));
         int steps = 0;
-        while (steps < STEPS_MAX && balanceShardCounts(smallShards)) {
+        while (steps < STEPS_MAX && moveOneSmallShard(smallShards)) {
             steps++;
         }
     }
 
     /** Moves a shard out of a group being drained, to the first allowed target in this order. */
-    private void drain(Shard shard, Comparator<Integer> order) {
+    private void moveIfGroupIsDraining(Shard shard, Comparator<Integer> order) {
         if (!targets.contains(plannedGroupOf(shard))) {
             targets.stream().filter(to -> canMove(shard, to)).min(order).ifPresent(to -> placement[shard.index()] = to);
         }
     }
 
     private boolean isUneven() {
-        LongSummaryStatistics loads = targets.stream().mapToLong(this::load).summaryStatistics();
+        LongSummaryStatistics loads =
+                targets.stream().mapToLong(this::plannedLoad).summaryStatistics();
         return !targets.isEmpty() && loads.getMax() - loads.getMin() > START_SPREAD * loads.getMax();
     }
 
@@ -160,7 +161,7 @@ final class RebalancePlanner {
         Shard best = null;
         int bestTarget = 0;
         double bestGain = 0;
-        Map<Integer, Long> loads = loads();
+        Map<Integer, Long> loads = plannedLoads();
         for (Shard shard : largeShards) {
             long sourceLoad = loads.getOrDefault(plannedGroupOf(shard), 0L);
             for (Map.Entry<Integer, Long> to : loads.entrySet()) {
@@ -186,7 +187,7 @@ final class RebalancePlanner {
     private boolean applyBestSwap() {
         List<Shard> best = List.of();
         double bestGain = 0;
-        Map<Integer, Long> loads = loads();
+        Map<Integer, Long> loads = plannedLoads();
         for (Shard larger : largeShards) {
             long sourceLoad = loads.getOrDefault(plannedGroupOf(larger), 0L);
             for (Shard smaller : largeShards) {
@@ -217,15 +218,15 @@ final class RebalancePlanner {
      * Moves one small shard to a group with fewer shards, and returns whether it did. An overloaded group gets only
      * empty shards, because others would move back as soon as they count as large.
      */
-    private boolean balanceShardCounts(List<Shard> smallShards) {
-        long lowestLoad = targets.stream().mapToLong(this::load).min().orElse(0);
+    private boolean moveOneSmallShard(List<Shard> smallShards) {
+        long lowestLoad = targets.stream().mapToLong(this::plannedLoad).min().orElse(0);
         List<Integer> byCount = targets.stream()
-                .sorted(Comparator.comparingInt(this::shardCount))
+                .sorted(Comparator.comparingInt(this::plannedShardCount))
                 .toList();
         for (int to : byCount) {
-            boolean isOverloaded = load(to) - lowestLoad > GOAL_SPREAD * load(to);
+            boolean isOverloaded = plannedLoad(to) - lowestLoad > GOAL_SPREAD * plannedLoad(to);
             for (int from : byCount.reversed()) {
-                if (shardCount(from) - shardCount(to) <= 1) {
+                if (plannedShardCount(from) - plannedShardCount(to) <= 1) {
                     break;
                 }
                 for (Shard shard : smallShards) {
@@ -240,11 +241,11 @@ final class RebalancePlanner {
     }
 
     private boolean canMove(Shard shard, int to) {
-        return !isConstrained || obstacle(shard, to) == null;
+        return !isConstrained || findObstacle(shard, to) == null;
     }
 
     /** Returns why the shard cannot move to the group, or null if it can. */
-    private @Nullable String obstacle(Shard shard, int to) {
+    private @Nullable String findObstacle(Shard shard, int to) {
         if (to == shard.group()) {
             return null;
         }
@@ -282,7 +283,7 @@ final class RebalancePlanner {
                 obstacles.add("no group is left for the shards");
             } else if (unconstrained.plannedGroupOf(shard) != plannedGroupOf(shard)
                     && (isDraining || largeShards.isEmpty() || largeShards.contains(shard))) {
-                Stream.ofNullable(obstacle(shard, unconstrained.plannedGroupOf(shard)))
+                Stream.ofNullable(findObstacle(shard, unconstrained.plannedGroupOf(shard)))
                         .forEach(obstacles::add);
             }
         }
@@ -310,7 +311,7 @@ final class RebalancePlanner {
                         group,
                         count(shard -> shard.group() == group),
                         sum(shards, shard -> shard.group() == group, Shard::bytes),
-                        shardCount(group),
+                        plannedShardCount(group),
                         sum(shards, shard -> plannedGroupOf(shard) == group, Shard::bytes),
                         sum(shards, shard -> shard.group() == group, Shard::diskBytes),
                         sum(shards, shard -> plannedGroupOf(shard) == group, Shard::diskBytes)))
@@ -330,18 +331,18 @@ final class RebalancePlanner {
     }
 
     /** Returns the load of each target group. */
-    private Map<Integer, Long> loads() {
+    private Map<Integer, Long> plannedLoads() {
         Map<Integer, Long> loads = new TreeMap<>();
-        targets.forEach(group -> loads.put(group, load(group)));
+        targets.forEach(group -> loads.put(group, plannedLoad(group)));
         return loads;
     }
 
     /** Returns the total weight of the large shards that are planned for a group. */
-    private long load(int group) {
+    private long plannedLoad(int group) {
         return sum(largeShards, shard -> plannedGroupOf(shard) == group, Shard::weight);
     }
 
-    private int shardCount(int group) {
+    private int plannedShardCount(int group) {
         return count(shard -> plannedGroupOf(shard) == group);
     }
 

@@ -38,10 +38,10 @@ final class HistoryFileRepair {
     /**
      * The failed attempts for one history file.
      *
-     * @param lost whether, in the last attempt, at least one source responded and every running source lacked the file
+     * @param missingOnRunningSources whether, in the last attempt, at least one source responded and every running source lacked the file
      * @param lostEverywhere whether every source responded and lacked the file
      */
-    private record Failures(int count, long lastNanos, boolean lost, boolean lostEverywhere) {}
+    private record Failures(int count, long lastNanos, boolean missingOnRunningSources, boolean lostEverywhere) {}
 
     /** A read that waits for a repair, with its remaining attempts. */
     private static final class WaitingRead {
@@ -54,14 +54,14 @@ final class HistoryFileRepair {
     /**
      * The outcome of one attempt.
      *
-     * @param located the number of sources that are running
-     * @param responded the number of sources that sent all requested files that they have
+     * @param runningSources the number of sources that are running
+     * @param respondingSources the number of sources that sent all requested files that they have
      * @param problems why each source did not supply all files
      */
-    private record Attempt(int sources, int located, int responded, String problems) {
+    private record Attempt(int sources, int runningSources, int respondingSources, String problems) {
         /** Returns whether every running source has responded, so that an immediate retry would not help. */
         boolean isConclusive() {
-            return responded > 0 && responded == located;
+            return respondingSources > 0 && respondingSources == runningSources;
         }
     }
 
@@ -76,7 +76,8 @@ final class HistoryFileRepair {
     private final ReplicationService.Dependencies dependencies;
     private final DiskHistoryFileStore store;
     private final HistoryFileFetcher fetcher;
-    private final ReplicationThread thread = new ReplicationThread("synap-history-repair", this::step, () -> {});
+    private final ReplicationThread thread =
+            new ReplicationThread("synap-history-repair", this::repairDueFiles, () -> {});
     private final Map<HistoryFileId, WaitingRead> waitingReads = new ConcurrentHashMap<>();
     private final Map<HistoryFileId, Failures> failures = new ConcurrentHashMap<>();
     private final LongAdder repaired = new LongAdder();
@@ -88,10 +89,10 @@ final class HistoryFileRepair {
     /** The source of the last repaired file, which is asked first. Confined to the repair thread. */
     private String preferredSource = "";
 
-    HistoryFileRepair(ReplicationService.Dependencies dependencies, ReplicationStorage target) {
+    HistoryFileRepair(ReplicationService.Dependencies dependencies, ReplicationStorage storage) {
         this.dependencies = dependencies;
-        this.store = target.historyFiles();
-        this.fetcher = new HistoryFileFetcher(target, new SecureRandom(), System::nanoTime);
+        this.store = storage.historyFiles();
+        this.fetcher = new HistoryFileFetcher(storage, new SecureRandom(), System::nanoTime);
         store.setRepairAction(this::repairForRead);
         store.onUnavailable(thread::wake);
         dependencies.node().history().setLossCheck(this::isLostEverywhere);
@@ -113,10 +114,10 @@ final class HistoryFileRepair {
     }
 
     /** Whether this server has each file that a running source has. */
-    boolean hasAllObtainable() {
-        return store.unavailable().stream()
+    boolean hasAllObtainableFiles() {
+        return store.missingOrDamagedFiles().stream()
                 .map(failures::get)
-                .allMatch(fileFailures -> fileFailures != null && fileFailures.lost());
+                .allMatch(fileFailures -> fileFailures != null && fileFailures.missingOnRunningSources());
     }
 
     private boolean isLostEverywhere(HistoryFileId fileId) {
@@ -136,14 +137,14 @@ final class HistoryFileRepair {
     }
 
     /** Makes one repair attempt if any file is due. Returns the nanoseconds until the next call. */
-    private long step() {
+    private long repairDueFiles() {
         HistoryFileSources fileSources = Objects.requireNonNull(sources);
         List<String> names = new ArrayList<>(fileSources.names());
         if (names.isEmpty()) {
             failReads("no other server has a copy");
             return BACKOFF_NANOS_MIN;
         }
-        Set<HistoryFileId> neededFiles = new HashSet<>(store.unavailable());
+        Set<HistoryFileId> neededFiles = new HashSet<>(store.missingOrDamagedFiles());
         neededFiles.addAll(waitingReads.keySet());
         failures.keySet().retainAll(neededFiles);
         List<HistoryFileId> due = neededFiles.stream().filter(this::isDue).toList();
@@ -158,7 +159,7 @@ final class HistoryFileRepair {
         Attempt attempt = tryRepair(fileSources, names, batch);
         if (!closed) {
             // If no source responded, back off for all due files, because their attempts would fail too.
-            recordOutcome(attempt.responded() == 0 ? due : batch, attempt);
+            recordOutcome(attempt.respondingSources() == 0 ? due : batch, attempt);
         }
         return 0;
     }
@@ -178,17 +179,17 @@ final class HistoryFileRepair {
         List<HistoryFileId> missing = new ArrayList<>(batch);
         missing.removeIf(store::isStored);
         List<String> problems = new ArrayList<>();
-        int located = 0;
-        int responded = 0;
+        int runningSources = 0;
+        int respondingSources = 0;
         for (String name : names) {
             if (missing.isEmpty() || closed) {
                 break;
             }
             try {
                 HistoryFileSources.Endpoint endpoint = fileSources.locate(name);
-                located++;
+                runningSources++;
                 fetch(endpoint, missing);
-                responded++;
+                respondingSources++;
                 // This text is reported only for files that are still missing afterwards.
                 problems.add(name + ": it has no intact file either");
             } catch (IOException
@@ -198,7 +199,7 @@ final class HistoryFileRepair {
             }
             missing.removeIf(fileId -> recordIfRepaired(fileId, name));
         }
-        return new Attempt(names.size(), located, responded, String.join("; ", problems));
+        return new Attempt(names.size(), runningSources, respondingSources, String.join("; ", problems));
     }
 
     private void fetch(HistoryFileSources.Endpoint endpoint, List<HistoryFileId> fileIds) throws IOException {
@@ -255,7 +256,10 @@ final class HistoryFileRepair {
         failures.put(
                 fileId,
                 new Failures(
-                        count, System.nanoTime(), attempt.isConclusive(), attempt.responded() == attempt.sources()));
+                        count,
+                        System.nanoTime(),
+                        attempt.isConclusive(),
+                        attempt.respondingSources() == attempt.sources()));
         if (read != null && (attempt.isConclusive() || --read.attemptsLeft == 0)) {
             failRead(fileId, attempt.problems());
         }

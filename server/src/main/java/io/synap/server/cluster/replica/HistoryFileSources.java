@@ -46,7 +46,7 @@ sealed interface HistoryFileSources {
 
         @Override
         public Endpoint locate(String name) throws IOException {
-            MemberStatus status = raftClient.fetchStatus(name);
+            MemberStatus status = raftClient.fetchMemberStatus(name);
             if (status.replicationPort() == 0) {
                 throw new IOException("it accepts no replicas; replication.enabled and replication.port say why");
             }

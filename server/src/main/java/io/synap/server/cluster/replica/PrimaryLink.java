@@ -93,7 +93,7 @@ final class PrimaryLink {
         @Override
         public void onFullSyncStarted() {
             if (node.role() == ReplicationRole.REPLICA) {
-                node.become(ReplicationRole.LOADING);
+                node.changeRole(ReplicationRole.LOADING);
             }
         }
 
@@ -103,7 +103,7 @@ final class PrimaryLink {
                     Objects.requireNonNull(dependencies.persistence().storage());
             FullSyncReceiver.deleteReplaced(storage.files(), storage.directory());
             if (node.role() == ReplicationRole.LOADING) {
-                node.become(ReplicationRole.REPLICA);
+                node.changeRole(ReplicationRole.REPLICA);
             }
         }
 
@@ -114,12 +114,12 @@ final class PrimaryLink {
 
         @Override
         public void onFailure(Throwable reason) {
-            var _ = node.fault(reason);
+            var _ = node.failStop(reason);
         }
 
         @Override
         public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
-            return node.time().persistedAt(stateMillis, offsetMillis);
+            return node.time().stateForReplica(stateMillis, offsetMillis);
         }
 
         @Override

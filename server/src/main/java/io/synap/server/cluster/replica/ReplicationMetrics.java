@@ -39,9 +39,10 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
             families.counter(
                     "replication_operations_total",
                     "Operations that were sent to replicas, or applied from the primary.",
-                    points -> points.add(replication.applied(), "operation", "apply", "status", "success"));
+                    points ->
+                            points.add(replication.appliedOperationCount(), "operation", "apply", "status", "success"));
         }
-        HistoryFileRepair repair = replication.repair();
+        HistoryFileRepair repair = replication.historyFileRepair();
         if (repair != null) {
             families.counter(
                     "history_repairs_total",

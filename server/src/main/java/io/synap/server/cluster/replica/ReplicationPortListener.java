@@ -108,7 +108,7 @@ final class ReplicationPortListener {
         ReplicaRegistry registry = replicas;
         String refusal = refusalReason();
         if (currentStorage == null || registry == null || !refusal.isEmpty()) {
-            ReplicationSender.refuse(link, refusal);
+            ReplicationSender.refuseTemporarilyAndClose(link, refusal);
             return;
         }
         byte[] nonce = new byte[NONCE_BYTES];
@@ -135,7 +135,7 @@ final class ReplicationPortListener {
             return "it stores nothing, and replicas need its log: set persistence.enabled there";
         }
         // A standalone server with accounts needs a configured secret. A cluster member can use its token instead.
-        if (dependencies.node().leadership() == null
+        if (dependencies.node().leaderTracker() == null
                 && dependencies.needsSecret().getAsBoolean()) {
             return ReplicationSecret.REQUIRED;
         }
@@ -149,7 +149,7 @@ final class ReplicationPortListener {
     }
 
     private PrimaryOptions options() {
-        LeaderTracker leaderTracker = dependencies.node().leadership();
+        LeaderTracker leaderTracker = dependencies.node().leaderTracker();
         return new PrimaryOptions(
                 leaderTracker != null && dependencies.needsSecret().getAsBoolean()
                         ? dependencies.secret().orToken(leaderTracker::token)

@@ -109,14 +109,14 @@ public final class ReplicationService implements ReplicationAdmin {
 
     private volatile String sourceToken = "";
 
-    /** Set by {@link #stopFollowing} when the server stops or is about to restart in another role. Guarded by this. */
+    /** Set by {@link #closePrimaryLinkAndRepair} when the server stops or is about to restart in another role. Guarded by this. */
     private boolean closed;
 
     public ReplicationService(Dependencies dependencies) {
         this.dependencies = dependencies;
         this.node = dependencies.node();
         this.applied = new AppliedOperationCounter(dependencies.persistence()::applied);
-        this.clocks = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::wallAheadMillis);
+        this.clocks = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::currentClientOffsetMillis);
         ReplicationStorage storage = dependencies.persistence().storage();
         this.replicas = dependencies.persistence().replicas();
         this.listener =
@@ -127,7 +127,7 @@ public final class ReplicationService implements ReplicationAdmin {
     /** Opens the replication port, and connects to the primary if this server is a replica. */
     public void start() throws IOException {
         listener.start();
-        connect();
+        connectToPrimaryIfReplica();
         if (repair != null && !dependencies.isMember()) {
             repair.start(new HistoryFileSources.Primary(dependencies.persistence()));
         }
@@ -139,17 +139,17 @@ public final class ReplicationService implements ReplicationAdmin {
     }
 
     /** Whether this server has all history files, except those that no running source has either. */
-    public boolean hasHistoryFiles() {
-        return repair == null || repair.hasAllObtainable();
+    public boolean hasAllObtainableHistoryFiles() {
+        return repair == null || repair.hasAllObtainableFiles();
     }
 
     /** Returns the history file repair, or null without persistence. */
     @Nullable
-    HistoryFileRepair repair() {
+    HistoryFileRepair historyFileRepair() {
         return repair;
     }
 
-    private void connect() {
+    private void connectToPrimaryIfReplica() {
         ReplicationStorage storage = dependencies.persistence().storage();
         ReplicaOfState replicaOfState = dependencies.persistence().replicaOfState();
         if (storage != null && !replicaOfState.isPrimary()) {
@@ -170,7 +170,7 @@ public final class ReplicationService implements ReplicationAdmin {
         link.close();
         dependencies.persistence().storeReplicaOfState(next);
         if (node.role() == ReplicationRole.REPLICA) {
-            connect();
+            connectToPrimaryIfReplica();
         } else {
             dependencies.restart().run();
         }
@@ -184,7 +184,7 @@ public final class ReplicationService implements ReplicationAdmin {
                 serverId,
                 replicaOfState,
                 FeatureLevel.MAX,
-                node.clock(),
+                node.wallClock(),
                 random,
                 wake);
     }
@@ -199,7 +199,7 @@ public final class ReplicationService implements ReplicationAdmin {
 
     private String replicationChain() {
         PrimaryLink link = primaryLink;
-        return link == null ? serverId : link.receiver().path();
+        return link == null ? serverId : link.receiver().replicationChain();
     }
 
     @Override
@@ -225,7 +225,7 @@ public final class ReplicationService implements ReplicationAdmin {
         if (node.role() == ReplicationRole.PRIMARY) {
             return null;
         }
-        String address = node.primary();
+        String address = node.primaryAddress();
         return address == null
                 ? new PrimaryStatus(
                         "",
@@ -256,7 +256,7 @@ public final class ReplicationService implements ReplicationAdmin {
     }
 
     /** The number of operations that were applied from the primary since the start. */
-    public long applied() {
+    public long appliedOperationCount() {
         return applied.count();
     }
 
@@ -286,21 +286,22 @@ public final class ReplicationService implements ReplicationAdmin {
     @Override
     public CompletionStage<Boolean> follow(String address, boolean replace) {
         PeerAddress primaryAddress = PeerAddress.parse(address);
-        return runAsync(/* restarts= */ true, storage -> probeAndFollow(storage, primaryAddress, replace));
+        return runRoleChangeAsync(
+                /* restarts= */ true, storage -> probeAndStoreReplicaRole(storage, primaryAddress, replace));
     }
 
     @Override
     public CompletionStage<Boolean> followRedisPort(String host, int port) {
         PeerAddress respAddress = new PeerAddress(host, port);
-        return runAsync(
+        return runRoleChangeAsync(
                 /* restarts= */ true, storage -> {
                     PeerAddress replicationAddress;
                     try {
                         replicationAddress = ReplicationPortLookup.lookUp(respAddress);
                     } catch (IOException e) {
-                        throw cannotFollow(respAddress, e);
+                        throw cannotFollowError(respAddress, e);
                     }
-                    return probeAndFollow(storage, replicationAddress, /* replace= */ false);
+                    return probeAndStoreReplicaRole(storage, replicationAddress, /* replace= */ false);
                 });
     }
 
@@ -309,7 +310,7 @@ public final class ReplicationService implements ReplicationAdmin {
      *
      * @param replace whether local data that is unrelated to the primary's may be discarded
      */
-    private boolean probeAndFollow(ReplicationStorage storage, PeerAddress address, boolean replace)
+    private boolean probeAndStoreReplicaRole(ReplicationStorage storage, PeerAddress address, boolean replace)
             throws IOException {
         ReplicaOfState current = dependencies.persistence().replicaOfState();
         if (current.primary().equals(address.toString()) && !replace) {
@@ -321,23 +322,23 @@ public final class ReplicationService implements ReplicationAdmin {
             needsRollback =
                     PrimaryHandshakeProbe.probe(connector.connect(), storage, options(nextState, () -> {}), clocks);
         } catch (IOException e) {
-            throw cannotFollow(address, e);
+            throw cannotFollowError(address, e);
         }
         // If the probe found local operations that the primary lacks, they must be discarded too.
-        becomeReplica(address, replace || needsRollback);
+        stopWritesAndStoreReplicaRole(address, replace || needsRollback);
         return true;
     }
 
     /** Stores the replica role. Fails if another command changed the role while the primary was being probed. */
-    private synchronized void becomeReplica(PeerAddress address, boolean replace) throws IOException {
+    private synchronized void stopWritesAndStoreReplicaRole(PeerAddress address, boolean replace) throws IOException {
         if (closed) {
             throw new SynapException(ErrorCode.STARTING, "the server restarts, because its role has changed");
         }
         LOG.info("this server becomes a replica of {}", address);
-        stopFollowing();
+        closePrimaryLinkAndRepair();
         if (node.role() == ReplicationRole.PRIMARY) {
             // Stop accepting writes, because any further write would be discarded.
-            node.become(ReplicationRole.LOADING);
+            node.changeRole(ReplicationRole.LOADING);
         }
         try {
             storePrimary(address.toString(), replace);
@@ -359,7 +360,7 @@ public final class ReplicationService implements ReplicationAdmin {
         persistence.storeReplicaOfState(state.withPrimary(address, replace));
     }
 
-    private static SynapException cannotFollow(PeerAddress address, IOException reason) {
+    private static SynapException cannotFollowError(PeerAddress address, IOException reason) {
         String detail = reason instanceof UnknownHostException ? "no host has this name" : reason.getMessage();
         return new SynapException(
                 ErrorCode.CANNOT_FOLLOW, "the server at " + address + " cannot be followed: " + detail);
@@ -369,7 +370,7 @@ public final class ReplicationService implements ReplicationAdmin {
     public CompletionStage<Boolean> promote() {
         return node.role() == ReplicationRole.PRIMARY
                 ? CompletableFuture.completedFuture(false)
-                : runAsync(/* restarts= */ false, storage -> promoteNow());
+                : runRoleChangeAsync(/* restarts= */ false, storage -> promoteNow());
     }
 
     private synchronized boolean promoteNow() throws IOException {
@@ -400,7 +401,7 @@ public final class ReplicationService implements ReplicationAdmin {
             storePrimary("", /* replace= */ false);
             node.setPrimaryAddress(null);
             node.time().promote();
-            node.become(ReplicationRole.PRIMARY);
+            node.changeRole(ReplicationRole.PRIMARY);
             primaryLink = null;
             listener.setPaused(false);
             return true;
@@ -416,7 +417,7 @@ public final class ReplicationService implements ReplicationAdmin {
      *
      * @param restarts whether the server restarts if anything has changed
      */
-    private CompletionStage<Boolean> runAsync(boolean restarts, RoleChange change) {
+    private CompletionStage<Boolean> runRoleChangeAsync(boolean restarts, RoleChange change) {
         if (dependencies.isMember()) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "the members of a cluster elect their leader themselves");
         }
@@ -447,7 +448,7 @@ public final class ReplicationService implements ReplicationAdmin {
     }
 
     /** Closes the link to the primary, stops the repair, and prevents further role changes. */
-    public synchronized void stopFollowing() {
+    public synchronized void closePrimaryLinkAndRepair() {
         closed = true;
         PrimaryLink link = primaryLink;
         if (link != null) {
@@ -463,7 +464,7 @@ public final class ReplicationService implements ReplicationAdmin {
      * future completes.
      */
     public Future<Void> stop() {
-        stopFollowing();
+        closePrimaryLinkAndRepair();
         ReplicationStorage storage = dependencies.persistence().storage();
         if (storage != null && replicas != null && node.failure() == null) {
             awaitReplicas(replicas, storage.log());

@@ -60,8 +60,8 @@ public final class ColocationRules {
 
     /** Whether all groups are known to understand shared topics. */
     public static boolean canShareTopics(ShardGroupTopology topology) {
-        return topology.allows(topology.ownGroup(), FeatureLevel.SHARED_TOPICS)
-                && topology.othersAllow(FeatureLevel.SHARED_TOPICS);
+        return topology.supportsLevel(topology.ownGroup(), FeatureLevel.SHARED_TOPICS)
+                && topology.otherGroupsSupportLevel(FeatureLevel.SHARED_TOPICS);
     }
 
     /**

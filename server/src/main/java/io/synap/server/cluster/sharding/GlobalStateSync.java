@@ -58,7 +58,7 @@ public final class GlobalStateSync {
 
     /** Whether this server belongs to group 1. */
     public boolean isFirstGroup() {
-        return rpc.self() == ShardGroupTopology.FIRST;
+        return rpc.ownGroupNumber() == ShardGroupTopology.FIRST;
     }
 
     /** Whether this group has the feature level for shared state. */
@@ -81,12 +81,12 @@ public final class GlobalStateSync {
             // The schedule skips the pull while group 1 is known to be unchanged since the last completed pull.
             if (schedule.tryBegin()
                     && shouldPull()
-                    && node.groups().allows(ShardGroupTopology.FIRST, FeatureLevel.SHARED_STATE)) {
+                    && node.groups().supportsLevel(ShardGroupTopology.FIRST, FeatureLevel.SHARED_STATE)) {
                 pull.run();
                 schedule.complete();
             }
         }));
-        rpc.on(PULL_RPC_PREFIX + subject, _ -> {
+        rpc.registerHandler(PULL_RPC_PREFIX + subject, _ -> {
             if (shouldPull()) {
                 pull.run();
             }
@@ -100,10 +100,10 @@ public final class GlobalStateSync {
 
     /** Asks each reachable group to pull a subject, and blocks until each has responded. */
     public void notifyGroups(String subject) {
-        List<Integer> groups = new ArrayList<>(node.groups().others());
+        List<Integer> groups = new ArrayList<>(node.groups().otherGroups());
         groups.removeIf(group ->
-                node.groups().leader(group) == null || !node.groups().allows(group, FeatureLevel.SHARED_STATE));
-        groups.addFirst(rpc.self());
+                node.groups().leader(group) == null || !node.groups().supportsLevel(group, FeatureLevel.SHARED_STATE));
+        groups.addFirst(rpc.ownGroupNumber());
         groups.removeIf(group -> group == ShardGroupTopology.FIRST);
         for (int group : groups) {
             try {
@@ -133,7 +133,7 @@ public final class GlobalStateSync {
 
     /** Runs the periodic tasks until the server stops. */
     public void start() {
-        var _ = rpc.run(() -> {
+        var _ = rpc.tryRunInBackground(() -> {
             for (long round = 0; !rpc.isClosed(); round++) {
                 for (PeriodicSync periodic : tasks) {
                     periodic.runIfDue(round);

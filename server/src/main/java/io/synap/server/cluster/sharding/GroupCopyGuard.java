@@ -72,7 +72,7 @@ final class GroupCopyGuard {
         }
         // Without a leader, this node's member list may be outdated and cannot be compared.
         if (node.role() != ReplicationRole.PRIMARY
-                && Objects.requireNonNull(node.leadership()).leader() == null) {
+                && Objects.requireNonNull(node.leaderTracker()).leader() == null) {
             throw new UndecidedException();
         }
         check(group, client.fetchStatusUnguarded().topology());
@@ -122,7 +122,7 @@ final class GroupCopyGuard {
 
     /** Stores which groups have recognized this group. Does nothing unless this node is the leader. */
     void store(ShardMigrationCommitter committer) throws IOException, InterruptedException {
-        List<Integer> others = node.groups().others();
+        List<Integer> others = node.groups().otherGroups();
         if (node.role() == ReplicationRole.PRIMARY
                 && others.stream()
                         .anyMatch(group -> recognition.isRecognizedBy(group) && !isRecognitionStored(group))) {
@@ -132,13 +132,14 @@ final class GroupCopyGuard {
                             .filter(group -> recognition.isRecognizedBy(group) || isRecognitionStored(group))
                             .map(String::valueOf)
                             .collect(Collectors.joining(
-                                    " ", clientFactory.raftClient().id() + " ", "")));
+                                    " ", clientFactory.raftClient().clusterIdText() + " ", "")));
         }
     }
 
     private boolean isRecognitionStored(int group) {
         List<String> fields =
                 List.of(ShardGroupNameRegistry.readRecord(node, RECORD).split(" ", -1));
-        return fields.getFirst().equals(clientFactory.raftClient().id()) && fields.contains(String.valueOf(group));
+        return fields.getFirst().equals(clientFactory.raftClient().clusterIdText())
+                && fields.contains(String.valueOf(group));
     }
 }

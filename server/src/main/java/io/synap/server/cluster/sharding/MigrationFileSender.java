@@ -1,7 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.engine.Shard;
-import io.synap.protocol.operation.ShardControlOperation.Hold;
+import io.synap.protocol.operation.ShardControlOperation.RetainHistoryFiles;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.raft.ClusterMember;
@@ -43,9 +43,9 @@ import org.slf4j.LoggerFactory;
 final class MigrationFileSender {
 
     /**
-     * Makes the target commit a hold, which keeps it from deleting these files. Returns the migration step: the
-     * sequence of the target's last migration operation, which a voter must apply before it lists its files. With no
-     * files, the call is only a heartbeat.
+     * Makes the target commit a hold, which keeps it from deleting these files. Returns the fencing token: the sequence
+     * of the target's last migration operation, which a voter must apply before it lists its files. With no files, the
+     * call is only a heartbeat.
      */
     @FunctionalInterface
     interface TargetFileHold {
@@ -104,23 +104,23 @@ final class MigrationFileSender {
      *
      * @throws IOException if a voter is down, or lacks disk space or the feature level
      */
-    void ensureFits() throws IOException, InterruptedException {
-        List<List<HistoryFileId>> pages = pages(historyFilesOf(shard));
-        if (pages.isEmpty()) {
+    void checkTargetCanStoreFiles() throws IOException, InterruptedException {
+        List<List<HistoryFileId>> batches = splitIntoBatches(historyFilesOf(shard));
+        if (batches.isEmpty()) {
             return;
         }
         var _ = runOnVoters(
                 /* sendsHeartbeats= */ false, voter -> {
                     long neededBytes = 0;
-                    long spareBytes = 0;
-                    for (List<HistoryFileId> page : pages) {
-                        Inventory inventory = fetchInventory(voter, MigrationFileReceiver.ANY_STEP, page);
+                    long usableDiskBytes = 0;
+                    for (List<HistoryFileId> batch : batches) {
+                        Inventory inventory = fetchInventory(voter, MigrationFileReceiver.ANY_STEP, batch);
                         neededBytes += inventory.missing().stream()
                                 .mapToLong(store()::fileBytes)
                                 .sum();
-                        spareBytes = inventory.spareBytes();
+                        usableDiskBytes = inventory.usableDiskBytes();
                     }
-                    if (neededBytes > Math.max(0, spareBytes)) {
+                    if (neededBytes > Math.max(0, usableDiskBytes)) {
                         throw MigrationFileReceiver.noSpace(neededBytes);
                     }
                     return 0;
@@ -150,32 +150,32 @@ final class MigrationFileSender {
             shard.unlock();
         }
         try (pin) {
-            return copy(fileIds);
+            return copyPinnedFiles(fileIds);
         }
     }
 
     /** Prevents the local deletion of these files until the pin is closed. */
     HistoryFileStore.Pin pinFiles(Set<HistoryFileId> fileIds) {
-        return fileIds.isEmpty() ? () -> {} : store().hold(fileIds);
+        return fileIds.isEmpty() ? () -> {} : store().preventDeletion(fileIds);
     }
 
     /** Like {@link #copyCurrentFiles}, for files that the caller has {@linkplain #pinFiles pinned}. */
-    int copy(Set<HistoryFileId> fileIds) throws IOException, InterruptedException {
-        List<List<HistoryFileId>> pages = pages(
+    int copyPinnedFiles(Set<HistoryFileId> fileIds) throws IOException, InterruptedException {
+        List<List<HistoryFileId>> batches = splitIntoBatches(
                 fileIds.stream().filter(fileId -> !copied.contains(fileId)).toList());
         int sent = 0;
-        for (List<HistoryFileId> page : pages) {
-            long step = targetHold.hold(page);
+        for (List<HistoryFileId> batch : batches) {
+            long fencingToken = targetHold.hold(batch);
             sent += runOnVoters(
                     /* sendsHeartbeats= */ true, voter -> {
                         List<HistoryFileId> missing =
-                                fetchInventory(voter, step, page).missing();
+                                fetchInventory(voter, fencingToken, batch).missing();
                         for (HistoryFileId fileId : missing) {
                             send(voter, fileId);
                         }
                         return missing.size();
                     });
-            copied.addAll(page);
+            copied.addAll(batch);
             LOG.info(
                     "group {} has {} history files of shard {}, which has {}",
                     targetGroup,
@@ -187,13 +187,13 @@ final class MigrationFileSender {
     }
 
     /** A voter's usable disk space, and the requested files that it lacks. */
-    private record Inventory(long spareBytes, List<HistoryFileId> missing) {}
+    private record Inventory(long usableDiskBytes, List<HistoryFileId> missing) {}
 
-    private Inventory fetchInventory(ShardLeaderClient voter, long step, List<HistoryFileId> fileIds)
+    private Inventory fetchInventory(ShardLeaderClient voter, long fencingToken, List<HistoryFileId> fileIds)
             throws IOException {
         DataInputStream in = voter.call(MigrationFileReceiver.MISSING_FILES_RPC, out -> {
             out.writeInt(shard.index());
-            out.writeLong(step);
+            out.writeLong(fencingToken);
             ShardGroupRpcCodec.writeHistoryFileIds(out, fileIds);
         });
         return new Inventory(in.readLong(), ShardGroupRpcCodec.readHistoryFileIds(in));
@@ -236,7 +236,7 @@ final class MigrationFileSender {
 
     /** Runs the task in parallel on all voters that have not failed, and returns the highest result. */
     private int runOnVoters(boolean sendsHeartbeats, VoterTask task) throws IOException, InterruptedException {
-        List<ClusterMember> voters = voters();
+        List<ClusterMember> voters = fetchVotersAndCheckFeatureLevel();
         ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofPlatform().name("synap-move-files-", 0).daemon().factory());
         try (threads) {
@@ -248,9 +248,9 @@ final class MigrationFileSender {
                 int highest = 0;
                 for (Map.Entry<ClusterMember, Future<Integer>> entry : results.entrySet()) {
                     try {
-                        highest = Math.max(highest, await(entry.getValue(), sendsHeartbeats));
+                        highest = Math.max(highest, awaitWithHeartbeats(entry.getValue(), sendsHeartbeats));
                     } catch (ExecutionException e) {
-                        onFailure(entry.getKey(), voters, Objects.requireNonNull(e.getCause()));
+                        excludeVoterOrAbort(entry.getKey(), voters, Objects.requireNonNull(e.getCause()));
                     }
                 }
                 return highest;
@@ -260,7 +260,7 @@ final class MigrationFileSender {
         }
     }
 
-    private List<ClusterMember> voters() throws IOException {
+    private List<ClusterMember> fetchVotersAndCheckFeatureLevel() throws IOException {
         ShardGroupStatus status = ShardGroupStatus.fetch(target);
         if (status.featureLevel() < FeatureLevel.HISTORY) {
             throw new IOException("shard " + shard.index() + " has history files, and group " + targetGroup
@@ -276,7 +276,7 @@ final class MigrationFileSender {
         }
     }
 
-    private int await(Future<Integer> result, boolean sendsHeartbeats)
+    private int awaitWithHeartbeats(Future<Integer> result, boolean sendsHeartbeats)
             throws IOException, InterruptedException, ExecutionException {
         while (true) {
             if (sendsHeartbeats) {
@@ -294,7 +294,8 @@ final class MigrationFileSender {
      * Records a failed voter. Throws unless the cutover has begun (the shard is no longer served) and a majority of the
      * voters remains.
      */
-    private void onFailure(ClusterMember voter, List<ClusterMember> voters, Throwable cause) throws IOException {
+    private void excludeVoterOrAbort(ClusterMember voter, List<ClusterMember> voters, Throwable cause)
+            throws IOException {
         String message = "the history of shard " + shard.index() + " cannot be copied to " + voter.name() + " of group "
                 + targetGroup + ": " + cause.getMessage();
         failedVoters.add(voter);
@@ -312,7 +313,9 @@ final class MigrationFileSender {
     }
 
     /** Splits the ids into batches that each fit into one hold operation. */
-    private static List<List<HistoryFileId>> pages(Collection<HistoryFileId> fileIds) {
-        return fileIds.stream().gather(Gatherers.windowFixed(Hold.FILES_MAX)).toList();
+    private static List<List<HistoryFileId>> splitIntoBatches(Collection<HistoryFileId> fileIds) {
+        return fileIds.stream()
+                .gather(Gatherers.windowFixed(RetainHistoryFiles.FILES_MAX))
+                .toList();
     }
 }

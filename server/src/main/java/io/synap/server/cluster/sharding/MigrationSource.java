@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One attempt to migrate a shard to a target group. It runs on the leader of the source group, confined to one thread.
  * Each group stores a <em>placement</em> for the shard: its state there, the other group involved, and a migration
- * count ({@code moves}) that acts as the ownership epoch.
+ * count that acts as the ownership epoch.
  *
  * <ol>
  * <li>While clients still use the shard, the source sends its history files (files of older stream events), an image
@@ -66,7 +66,7 @@ final class MigrationSource {
     private static final long ROOM_HEAP_BYTES = 400;
 
     private static final long QUEUE_HEAP_BYTES = 2_400;
-    private static final long GROUP_HEAP_BYTES = 1_500;
+    private static final long CONSUMER_GROUP_HEAP_BYTES = 1_500;
 
     private final DataNode node;
     private final OperationLog log;
@@ -127,9 +127,9 @@ final class MigrationSource {
         boolean isLeaving = initialPlacement.state() == State.LEAVING;
         ShardPlacement leaving = isLeaving
                 ? initialPlacement
-                : new ShardPlacement(State.LEAVING, targetGroup, initialPlacement.moves() + 1);
+                : new ShardPlacement(State.LEAVING, targetGroup, initialPlacement.epoch() + 1);
         if (!isLeaving) {
-            fileSender.ensureFits();
+            fileSender.checkTargetCanStoreFiles();
             Set<Bytes> topics = new LinkedHashSet<>();
             // The first argument is a bit mask of the shards to lock; -1L locks all.
             committer.commit(-1L, operations -> topics.addAll(ColocationRules.topicsToShare(node, shardIndex)));
@@ -139,14 +139,15 @@ final class MigrationSource {
         }
         // Wait for a commit: the following steps must rely on committed state, not on operations that only this node
         // has executed.
-        committer.commit(isLeaving ? 1L << shardIndex : -1L, operations -> ensureMovable(initialPlacement));
+        committer.commit(isLeaving ? 1L << shardIndex : -1L, operations -> checkCanMigrate(initialPlacement));
         acceptedFeatureLevel = node.featureLevel().inUse();
-        DataInputStream beginResponse = begin(leaving.moves() - 1, isLeaving, shard);
+        DataInputStream beginResponse = sendBeginRequest(leaving.epoch() - 1, isLeaving, shard);
         fencingToken = beginResponse.readLong();
         if (fencingToken == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
             throw new RpcRefusedException("group " + targetGroup + " knows of later moves of shard " + shardIndex
                     + "; one of the groups has the data of an earlier time");
         }
+        // The second field of the response is the shard's migration count on the target.
         if (fencingToken == MigrationTarget.ALREADY_MIGRATED
                 && beginResponse.available() > 0
                 && MigrationTarget.isAfterTakeOver(beginResponse.readLong(), leaving)) {
@@ -155,6 +156,7 @@ final class MigrationSource {
             committer.supersede(shardIndex, leaving, targetGroup);
             return;
         }
+        // The third field tells whether the shard has left the target again.
         if (fencingToken == MigrationTarget.ALREADY_MIGRATED
                 && beginResponse.available() > 0
                 && beginResponse.readBoolean()) {
@@ -167,7 +169,7 @@ final class MigrationSource {
             // backup taken during the cutover, the shard may have returned here after that backup, and this copy may be
             // the only one. So keep it as superseded, which is encoded as SERVED with another group's number. It is
             // removed once a poll finds another owner.
-            committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.SERVED, targetGroup, leaving.moves()));
+            committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.SERVED, targetGroup, leaving.epoch()));
             LOG.warn(
                     "shard {} has left group {} again, so this group keeps its copy until the owner answers; if the"
                             + " shard had returned after a backup, serve the copy with './synap cluster take-over {}'",
@@ -178,24 +180,24 @@ final class MigrationSource {
         }
         if (fencingToken != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
-                sendImage();
+                sendImageAndHistoryFiles();
                 // Check the placement again. ShardGroupPoller may have deleted the local data meanwhile, and the target
                 // must not serve the resulting empty image.
-                ensureMovable(initialPlacement);
+                checkCanMigrate(initialPlacement);
                 sendAndLoad(MigrationTarget.THEN_SERVE);
             } else {
                 fileSender.copyInRounds();
-                sendWhileServed(initialPlacement, leaving);
+                copyLiveShardAndCutOver(initialPlacement, leaving);
             }
         }
-        committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.AWAY, targetGroup, leaving.moves()));
+        committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.AWAY, targetGroup, leaving.epoch()));
     }
 
     /**
      * Checks that the shard can still migrate; another leader may have changed its placement meanwhile. All shards must
      * be locked, unless the shard is already leaving.
      */
-    private void ensureMovable(ShardPlacement expected) throws IOException {
+    private void checkCanMigrate(ShardPlacement expected) throws IOException {
         Shard shard = node.engine().shard(shardIndex);
         if (!shard.placement().equals(expected) || (expected.state() != State.LEAVING && !shard.isServed())) {
             throw new IOException("shard " + shardIndex + " has moved meanwhile");
@@ -210,7 +212,7 @@ final class MigrationSource {
      * Fails if the feature level has risen, because the target may not understand data written since. The next attempt
      * checks the target's level again.
      */
-    private void ensureAcceptedLevel() throws IOException {
+    private void checkFeatureLevelUnchanged() throws IOException {
         if (node.featureLevel().inUse() > acceptedFeatureLevel) {
             throw new IOException("the feature level has risen while shard " + shardIndex + " was copied");
         }
@@ -221,26 +223,26 @@ final class MigrationSource {
      * target's migration count, and whether the shard has left the target again. Older versions omit the last two
      * fields.
      *
-     * @param moves the shard's migration count before this migration
+     * @param ownershipEpoch the shard's migration count before this migration
      */
-    private DataInputStream begin(long moves, boolean isLeaving, Shard shard) throws IOException {
+    private DataInputStream sendBeginRequest(long ownershipEpoch, boolean isLeaving, Shard shard) throws IOException {
         return target.call(MigrationTarget.BEGIN_RPC, out -> {
             out.writeInt(shardIndex);
             out.writeInt(node.groups().ownGroup());
-            out.writeLong(moves);
+            out.writeLong(ownershipEpoch);
             out.writeBoolean(isLeaving);
             out.writeLong(shard.usedBytes());
             out.writeLong(node.time().now());
             out.writeInt(acceptedFeatureLevel);
-            out.writeLong(heapBytes(shard));
+            out.writeLong(estimateHeapBytes(shard));
         });
     }
 
     /** Estimates the shard's heap usage, excluding consumers and object names. */
-    private static long heapBytes(Shard shard) {
+    private static long estimateHeapBytes(Shard shard) {
         return ROOM_HEAP_BYTES * shard.streams().roomCount()
                 + QUEUE_HEAP_BYTES * shard.queues().count()
-                + GROUP_HEAP_BYTES
+                + CONSUMER_GROUP_HEAP_BYTES
                         * (shard.streams().groupCount() + shard.topics().groupCount());
     }
 
@@ -248,20 +250,20 @@ final class MigrationSource {
      * Sends the image and the log while clients use the shard, and then performs the cutover. A retention hold keeps
      * the log segments meanwhile.
      */
-    private void sendWhileServed(ShardPlacement initialPlacement, ShardPlacement leaving)
+    private void copyLiveShardAndCutOver(ShardPlacement initialPlacement, ShardPlacement leaving)
             throws IOException, InterruptedException {
         String holdName = "move of shard " + shardIndex;
-        try (WalTailer tailer = log.follow(node.sequences())) {
-            log.holds().hold(holdName, tailer.start().segment());
-            sendImage();
+        try (WalTailer tailer = log.openTailer(node.resumableSequences())) {
+            log.retentionHolds().hold(holdName, tailer.startPosition().segment());
+            sendImageAndHistoryFiles();
             sendAndLoad(MigrationTarget.THEN_LOAD);
             long sentBytes = Long.MAX_VALUE;
             for (int round = 0; round < ROUNDS_MAX && sentBytes > CUTOVER_BYTES_MAX; round++) {
-                sentBytes = addOperations(tailer, Long.MAX_VALUE);
+                sentBytes = addReadableOperations(tailer, Long.MAX_VALUE);
                 sendAndLoad(MigrationTarget.THEN_LOAD);
             }
             long cutoverStartNanos = System.nanoTime();
-            addOperationsUntil(tailer, startCutover(initialPlacement, leaving));
+            awaitAndAddOperationsUntil(tailer, startCutover(initialPlacement, leaving));
             sendAndLoad(MigrationTarget.THEN_SERVE);
             LOG.info(
                     "shard {} has moved to group {}; its requests waited for {} ms",
@@ -269,7 +271,7 @@ final class MigrationSource {
                     targetGroup,
                     TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutoverStartNanos));
         } finally {
-            log.holds().release(holdName);
+            log.retentionHolds().release(holdName);
         }
     }
 
@@ -279,8 +281,8 @@ final class MigrationSource {
         Shard shard = node.engine().shard(shardIndex);
         long[] lastSequence = new long[1];
         committer.commit(-1L, operations -> {
-            ensureMovable(initialPlacement);
-            ensureAcceptedLevel();
+            checkCanMigrate(initialPlacement);
+            checkFeatureLevelUnchanged();
             operations.execute(shardIndex, new ShardControlOperation.SetPlacement(leaving));
             lastSequence[0] = shard.sequence();
         });
@@ -291,12 +293,12 @@ final class MigrationSource {
      * Sends the shard image, and then its remaining history files. The image is closed before the files are copied,
      * because an open image retains the data that the shard overwrites.
      */
-    private void sendImage() throws IOException, InterruptedException {
+    private void sendImageAndHistoryFiles() throws IOException, InterruptedException {
         try (ShardImage image = node.engine().openImage(shardIndex)) {
             Set<HistoryFileId> fileIds = image.historyFiles().keySet();
             try (HistoryFileStore.Pin _ = fileSender.pinFiles(fileIds)) {
                 addImageFrames(image);
-                var _ = fileSender.copy(fileIds);
+                var _ = fileSender.copyPinnedFiles(fileIds);
             }
         }
     }
@@ -322,18 +324,19 @@ final class MigrationSource {
      * Adds the operations up to a sequence, waiting for them: an operation reaches the log files only shortly after its
      * commit.
      */
-    private void addOperationsUntil(WalTailer tailer, long lastSequence) throws IOException, InterruptedException {
+    private void awaitAndAddOperationsUntil(WalTailer tailer, long lastSequence)
+            throws IOException, InterruptedException {
         Semaphore readable = new Semaphore(0);
         Runnable wake = readable::release;
         log.onReadable(wake);
         try {
             log.requestSync();
-            var _ = addOperations(tailer, lastSequence);
+            var _ = addReadableOperations(tailer, lastSequence);
             while (sequence < lastSequence) {
                 if (!readable.tryAcquire(LOG_WAIT_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
                     throw new IOException("the log does not have the last operations of shard " + shardIndex);
                 }
-                var _ = addOperations(tailer, lastSequence);
+                var _ = addReadableOperations(tailer, lastSequence);
             }
         } finally {
             log.removeOnReadable(wake);
@@ -341,31 +344,31 @@ final class MigrationSource {
     }
 
     /** Adds the shard's operations that are readable in the log, up to a sequence. Returns their size in bytes. */
-    private long addOperations(WalTailer tailer, long lastSequence) throws IOException {
+    private long addReadableOperations(WalTailer tailer, long lastSequence) throws IOException {
         long bytes = 0;
-        WalPosition end = log.readableEnd();
+        WalPosition end = log.pollReadableEnd();
         while (sequence < lastSequence && tailer.next(end)) {
             if (tailer.shard() != shardIndex || tailer.sequence() <= sequence) {
                 continue;
             }
             sequence = tailer.sequence();
             time = Math.max(time, tailer.time());
-            long operation = tailer.operation();
-            byte type = EncodedOperation.type(operation);
+            long operationAddress = tailer.operationAddress();
+            byte type = EncodedOperation.type(operationAddress);
             hasCopiedStream |= type == OperationType.ROOM_LOAD_PART;
             // System records and migration operations belong to this group, and do not migrate.
             if (!OperationType.isSystemRecordType(type) && !OperationType.isMigrationType(type)) {
-                addFrame(sequence, operation, EncodedOperation.length(operation));
-                bytes += EncodedOperation.length(operation);
+                addFrame(sequence, operationAddress, EncodedOperation.length(operationAddress));
+                bytes += EncodedOperation.length(operationAddress);
             }
         }
         return bytes;
     }
 
-    private void addFrame(long frameSequence, long content, int length) throws IOException {
+    private void addFrame(long frameSequence, long contentAddress, int length) throws IOException {
         ShardMigrationFrames.putHeader(header.address(), length, frameSequence, time);
         appendToChunk(header.address(), ShardMigrationFrames.HEADER_BYTES);
-        appendToChunk(content, length);
+        appendToChunk(contentAddress, length);
     }
 
     private void appendToChunk(long address, int length) throws IOException {
@@ -410,7 +413,7 @@ final class MigrationSource {
 
     private void sendChunk(int action) throws IOException {
         if (node.engine().shard(shardIndex).isServed()) {
-            ensureAcceptedLevel();
+            checkFeatureLevelUnchanged();
         }
         fencingToken = target.call(MigrationTarget.CHUNK_RPC, out -> {
                     out.writeInt(shardIndex);

@@ -29,13 +29,13 @@ import org.slf4j.LoggerFactory;
  * Receives migrating shards from other groups, on the leader. Thread-safe. See {@link MigrationSource} for the
  * protocol.
  *
- * <p>Each response carries the <em>step</em>, which is the sequence of the shard's last migration operation, and the
- * next request must echo it. This fences off late requests and those of earlier attempts.
+ * <p>Each response carries a <em>fencing token</em>, which is the sequence of the shard's last migration operation, and
+ * the next request must echo it. This rejects late requests and those of earlier attempts.
  *
- * <p>A shard's <em>placement</em> is its state in this group, with a migration count ({@code moves}) that acts as the
- * ownership epoch: the highest count wins. In a <em>take-over</em>, an operator assigns the shards of a lost group to
- * this group without their data. If the lost group returns, its copies are <em>superseded</em>: kept, but not served.
- * Sets of shards are bit masks, in which -1L means all shards.
+ * <p>A shard's <em>placement</em> is its state in this group, with a migration count that acts as the ownership epoch:
+ * the highest count wins. In a <em>take-over</em>, an operator assigns the shards of a lost group to this group without
+ * their data. If the lost group returns, its copies are <em>superseded</em>: kept, but not served. Sets of shards are
+ * bit masks, in which -1L means all shards.
  */
 final class MigrationTarget {
 
@@ -79,7 +79,7 @@ final class MigrationTarget {
     private final AtomicLongArray lastRequestNanos = new AtomicLongArray(HashSlots.SHARDS);
 
     /** The shards whose image is arriving while their source serves them. */
-    private final Set<Integer> beforeFirstLoad = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> shardsReceivingImage = ConcurrentHashMap.newKeySet();
 
     MigrationTarget(DataNode node, ShardMigrationCommitter committer) {
         this.node = node;
@@ -96,7 +96,7 @@ final class MigrationTarget {
     }
 
     /** Starts or restarts a migration. Any data already received for the shard is discarded, except history files. */
-    Body begin(DataInputStream in) throws IOException, InterruptedException {
+    Body handleBegin(DataInputStream in) throws IOException, InterruptedException {
         int shardIndex = in.readInt();
         // The two fields are the source group and the shard's migration count there.
         ShardPlacement arriving = new ShardPlacement(State.ARRIVING, in.readInt(), in.readLong());
@@ -109,21 +109,21 @@ final class MigrationTarget {
         Shard shard = node.engine().shard(shardIndex);
         // Skip the capacity checks during a cutover, because no other group can serve the shard.
         if (isResumingCutover) {
-            beforeFirstLoad.remove(shardIndex);
+            shardsReceivingImage.remove(shardIndex);
         } else {
-            ensureCanAccept(bytes - shard.usedBytes(), heapBytes, sourceTimeMillis, sourceFeatureLevel);
-            beforeFirstLoad.add(shardIndex);
+            checkCanAcceptShard(bytes - shard.usedBytes(), heapBytes, sourceTimeMillis, sourceFeatureLevel);
+            shardsReceivingImage.add(shardIndex);
         }
         lastRequestNanos.set(shardIndex, System.nanoTime());
-        long[] step = {ALREADY_MIGRATED};
-        long[] moves = new long[1];
+        long[] fencingToken = {ALREADY_MIGRATED};
+        long[] ownershipEpoch = new long[1];
         boolean[] hasLeft = new boolean[1];
         committer.commit(1L << shardIndex, operations -> {
             ShardPlacement current = shard.placement();
-            moves[0] = current.moves();
+            ownershipEpoch[0] = current.epoch();
             hasLeft[0] = current.state() == State.AWAY || current.state() == State.ARRIVING;
             // Start receiving, unless a higher local migration count shows that this migration has already completed.
-            if (shard.placement().moves() <= arriving.moves()) {
+            if (shard.placement().epoch() <= arriving.epoch()) {
                 if (shard.placement().state() == State.SERVED) {
                     throw new RpcRefusedException(
                             shard.placement().isSuperseded()
@@ -132,17 +132,17 @@ final class MigrationTarget {
                 }
                 // Do not overwrite a local copy from before a take-over, which may hold the only version of its data.
                 // It is marked as superseded when this group next polls the source.
-                if (shard.placement().isOwned() && isAfterTakeOver(arriving.moves(), shard.placement())) {
+                if (shard.placement().isOwned() && isAfterTakeOver(arriving.epoch(), shard.placement())) {
                     throw new IOException("group " + node.groups().ownGroup() + " has a copy of shard " + shardIndex
                             + " from before its take-over");
                 }
                 operations.execute(shardIndex, new ShardControlOperation.SetPlacement(arriving));
-                step[0] = shard.lastMigrationSequence();
+                fencingToken[0] = shard.lastMigrationSequence();
             }
         });
         return out -> {
-            out.writeLong(step[0]);
-            out.writeLong(moves[0]);
+            out.writeLong(fencingToken[0]);
+            out.writeLong(ownershipEpoch[0]);
             out.writeBoolean(hasLeft[0]);
         };
     }
@@ -151,7 +151,7 @@ final class MigrationTarget {
      * Checks memory, heap, disk space, feature level and clock skew. An {@link RpcRefusedException} is permanent; the
      * source retries other failures.
      */
-    private void ensureCanAccept(long bytes, long heapBytes, long sourceTimeMillis, int sourceFeatureLevel)
+    private void checkCanAcceptShard(long bytes, long heapBytes, long sourceTimeMillis, int sourceFeatureLevel)
             throws IOException {
         String group = "group " + node.groups().ownGroup();
         DataMemoryBudget budget = node.budget();
@@ -180,27 +180,27 @@ final class MigrationTarget {
      * Commits a hold on history files, which keeps the members from deleting them. A request without files only resets
      * the idle timeout.
      */
-    Body hold(DataInputStream in) throws IOException, InterruptedException {
+    Body handleHoldHistoryFiles(DataInputStream in) throws IOException, InterruptedException {
         int shardIndex = in.readInt();
-        long expectedStep = in.readLong();
+        long expectedFencingToken = in.readLong();
         List<HistoryFileId> fileIds = ShardGroupRpcCodec.readHistoryFileIds(in);
         Shard shard = node.engine().shard(shardIndex);
-        long[] step = new long[1];
+        long[] fencingToken = new long[1];
         node.featureLevel().use(FeatureLevel.HISTORY, /* isMember= */ true);
         committer.commit(1L << shardIndex, operations -> {
-            var _ = requireArrivingAtStep(shard, expectedStep);
+            var _ = requireArrivingWithToken(shard, expectedFencingToken);
             if (!fileIds.isEmpty()) {
-                operations.execute(shardIndex, new ShardControlOperation.Hold(fileIds));
+                operations.execute(shardIndex, new ShardControlOperation.RetainHistoryFiles(fileIds));
             }
-            step[0] = shard.lastMigrationSequence();
+            fencingToken[0] = shard.lastMigrationSequence();
             lastRequestNanos.set(shardIndex, System.nanoTime());
         });
-        return out -> out.writeLong(step[0]);
+        return out -> out.writeLong(fencingToken[0]);
     }
 
-    private ShardPlacement requireArrivingAtStep(Shard shard, long step) throws IOException {
+    private ShardPlacement requireArrivingWithToken(Shard shard, long fencingToken) throws IOException {
         ShardPlacement current = shard.placement();
-        if (current.state() != State.ARRIVING || shard.lastMigrationSequence() != step) {
+        if (current.state() != State.ARRIVING || shard.lastMigrationSequence() != fencingToken) {
             throw new IOException(
                     "group " + node.groups().ownGroup() + " has given up this copy of shard " + shard.index());
         }
@@ -211,44 +211,44 @@ final class MigrationTarget {
      * Stores the next chunk. Depending on the request's action, it then loads the stored chunks and starts serving the
      * shard.
      */
-    Body receiveChunk(DataInputStream in) throws IOException, InterruptedException {
+    Body handleChunk(DataInputStream in) throws IOException, InterruptedException {
         int shardIndex = in.readInt();
-        long expectedStep = in.readLong();
+        long expectedFencingToken = in.readLong();
         int action = in.readByte();
         long sequence = in.readLong();
         Bytes chunk = Bytes.of(in.readNBytes(ShardMigrationCommitter.CHUNK_BYTES_MAX));
         // Check the disk space only for chunks that are known to precede the cutover. The cutover must finish, so it
         // may use the log's disk reserve.
-        if (action == THEN_LOAD || (action == THEN_NOTHING && beforeFirstLoad.contains(shardIndex))) {
+        if (action == THEN_LOAD || (action == THEN_NOTHING && shardsReceivingImage.contains(shardIndex))) {
             committer.ensureDiskSpace();
         }
         if (action != THEN_NOTHING) {
-            beforeFirstLoad.remove(shardIndex);
+            shardsReceivingImage.remove(shardIndex);
         }
         Shard shard = node.engine().shard(shardIndex);
-        long[] step = new long[1];
+        long[] fencingToken = new long[1];
         committer.commit(1L << shardIndex, operations -> {
-            ShardPlacement current = requireArrivingAtStep(shard, expectedStep);
+            ShardPlacement current = requireArrivingWithToken(shard, expectedFencingToken);
             if (chunk.length() > 0) {
                 operations.execute(shardIndex, new ShardControlOperation.MigrationChunk(chunk));
             }
             if (action != THEN_NOTHING) {
-                operations.execute(shardIndex, new ShardControlOperation.Load(sequence));
+                operations.execute(shardIndex, new ShardControlOperation.LoadMigrationChunks(sequence));
             }
             if (action == THEN_SERVE) {
                 // Group 0 means that no other group is involved any more.
                 operations.execute(
                         shardIndex,
                         new ShardControlOperation.SetPlacement(
-                                new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
+                                new ShardPlacement(State.SERVED, 0, current.epoch() + 1)));
             }
-            step[0] = shard.lastMigrationSequence();
+            fencingToken[0] = shard.lastMigrationSequence();
             lastRequestNanos.set(shardIndex, System.nanoTime());
         });
         if (action == THEN_SERVE) {
             LOG.info("this group serves shard {}", shardIndex);
         }
-        return out -> out.writeLong(step[0]);
+        return out -> out.writeLong(fencingToken[0]);
     }
 
     /**
@@ -263,8 +263,8 @@ final class MigrationTarget {
      * Whether another group's migration count shows a take-over after the local placement. That group may then lack the
      * shard's data.
      */
-    static boolean isAfterTakeOver(long moves, ShardPlacement localPlacement) {
-        return moves - localPlacement.moves() >= TAKE_OVER_EPOCH_JUMP;
+    static boolean isAfterTakeOver(long ownershipEpoch, ShardPlacement localPlacement) {
+        return ownershipEpoch - localPlacement.epoch() >= TAKE_OVER_EPOCH_JUMP;
     }
 
     /**
@@ -274,7 +274,7 @@ final class MigrationTarget {
      * but are marked as taken over too: a lost group may have acquired one after the backup, and if that group returns,
      * its higher migration count must not discard the writes made here.
      */
-    Body takeOver(DataInputStream in, RestoredGroupFence fence) throws IOException, InterruptedException {
+    Body handleTakeOver(DataInputStream in, RestoredGroupFence fence) throws IOException, InterruptedException {
         long shards = in.readLong();
         List<Integer> lostGroups = ShardGroupRpcCodec.readGroupNumbers(in);
         ShardPlacement served = takeOverPlacement(node);
@@ -288,7 +288,7 @@ final class MigrationTarget {
                     operations.execute(
                             shardIndex,
                             new ShardControlOperation.SetPlacement(
-                                    new ShardPlacement(State.AWAY, current.group(), current.moves())));
+                                    new ShardPlacement(State.AWAY, current.group(), current.epoch())));
                     operations.execute(shardIndex, new ShardControlOperation.SetPlacement(served));
                     emptyShardCount[0]++;
                 } else if (current.state() == State.SERVED && node.engine().isFenced(shardIndex)) {
@@ -307,7 +307,7 @@ final class MigrationTarget {
      * Removes all superseded shards atomically, and responds with their count. The request lists the shards that have
      * an owner; a superseded shard without one causes a refusal.
      */
-    Body discard(DataInputStream in) throws IOException, InterruptedException {
+    Body handleDiscardSuperseded(DataInputStream in) throws IOException, InterruptedException {
         long ownedShardMask = in.readLong();
         Map<Integer, ShardPlacement> removed = new TreeMap<>();
         committer.commit(-1L, operations -> {
@@ -320,7 +320,7 @@ final class MigrationTarget {
                     throw new RpcRefusedException("no other group that answers has shard " + shardIndex
                             + ", so this copy can be the only one; start its owner, or take the shard over");
                 }
-                removed.put(shardIndex, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+                removed.put(shardIndex, new ShardPlacement(State.AWAY, current.group(), current.epoch()));
             }
             removed.forEach(
                     (shardIndex, away) -> operations.execute(shardIndex, new ShardControlOperation.SetPlacement(away)));
@@ -333,14 +333,14 @@ final class MigrationTarget {
      * Removes the partial copies of migrations that have timed out. The source group still has these shards, and can
      * start again.
      */
-    void removeAbandoned() throws IOException, InterruptedException {
+    void removeTimedOutCopies() throws IOException, InterruptedException {
         for (int shardIndex = 0; shardIndex < HashSlots.SHARDS; shardIndex++) {
             ShardPlacement current = node.engine().shard(shardIndex).placement();
             if (current.state() == State.ARRIVING
                     && System.nanoTime() - lastRequestNanos.get(shardIndex) > IDLE_TIMEOUT_NANOS) {
                 LOG.warn("group {} has not completed the move of shard {}", current.group(), shardIndex);
                 committer.setPlacement(
-                        shardIndex, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+                        shardIndex, current, new ShardPlacement(State.AWAY, current.group(), current.epoch()));
             }
         }
     }

@@ -90,7 +90,7 @@ final class RestoredGroupFence {
         if (arePlacementsCurrent() || others.isEmpty()) {
             setFenced(false);
         } else if (node.role() == ReplicationRole.PRIMARY && (!isFenced || reconciledGroups.containsAll(others))) {
-            committer.storeRecord(RECORD, raftClient.id());
+            committer.storeRecord(RECORD, raftClient.clusterIdText());
             setFenced(false);
         }
         node.groups()
@@ -99,12 +99,12 @@ final class RestoredGroupFence {
 
     private boolean arePlacementsCurrent() {
         SystemRecordState record = node.records().get(RECORD);
-        return record != null && record.value().equals(Bytes.utf8(raftClient.id()));
+        return record != null && record.value().equals(Bytes.utf8(raftClient.clusterIdText()));
     }
 
     private void setFenced(boolean fenced) {
         for (int shard = 0; fenced != isFenced && shard < HashSlots.SHARDS; shard++) {
-            node.engine().fence(shard, fenced);
+            node.engine().setFenced(shard, fenced);
         }
         isFenced = fenced;
     }

@@ -66,16 +66,16 @@ public final class ShardGroupAdmin {
     }
 
     /** Fetches the status of all groups from their leaders, in parallel. */
-    public List<GroupOverview> list() {
+    public List<GroupOverview> fetchGroupOverviews() {
         ClusterTopology topology = clientFactory.topology();
         Set<Integer> numbers = new TreeSet<>(topology.others());
         numbers.add(topology.self());
         Map<Integer, ShardGroupStatus> statuses = new ConcurrentHashMap<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            numbers.forEach(group -> executor.execute(() -> fetchStatus(group, statuses)));
+            numbers.forEach(group -> executor.execute(() -> fetchStatusInto(group, statuses)));
         }
-        statuses.forEach((group, state) ->
-                state.moves().forEach((shard, moves) -> groupTopology.recordPlacement(group, shard, moves)));
+        statuses.forEach((group, state) -> state.moves()
+                .forEach((shard, ownershipEpoch) -> groupTopology.recordPlacement(group, shard, ownershipEpoch)));
         return numbers.stream()
                 .map(group -> {
                     ShardGroupStatus state = statuses.get(group);
@@ -85,7 +85,7 @@ public final class ShardGroupAdmin {
                 .toList();
     }
 
-    private void fetchStatus(int group, Map<Integer, ShardGroupStatus> statuses) {
+    private void fetchStatusInto(int group, Map<Integer, ShardGroupStatus> statuses) {
         try (ShardLeaderClient client = clientFactory.leaderClient(group, STATUS_TIMEOUT)) {
             statuses.put(group, ShardGroupStatus.fetch(client));
         } catch (IOException e) {
@@ -98,7 +98,7 @@ public final class ShardGroupAdmin {
      *
      * @param members some or all of its members, separated by commas, in the format of {@code cluster.nodes}
      */
-    public int add(String members) throws IOException {
+    public int addGroup(String members) throws IOException {
         List<String> memberSpecs = List.of(members.split(",", -1));
         if (memberSpecs.size() > MEMBERS_MAX || !memberSpecs.stream().allMatch(MEMBER.asMatchPredicate())) {
             throw new SynapException(
@@ -107,15 +107,15 @@ public final class ShardGroupAdmin {
         }
         try (ShardLeaderClient firstGroupClient = clientFactory.leaderClient(ShardGroupTopology.FIRST)) {
             return firstGroupClient
-                    .call(TopologyChangeExecutor.ADD, out -> out.writeUTF(members))
+                    .call(TopologyChangeExecutor.ADD_GROUP_RPC, out -> out.writeUTF(members))
                     .readInt();
         }
     }
 
     /** Removes a group that has no shards. */
-    public boolean remove(int group) throws IOException {
+    public boolean removeGroup(int group) throws IOException {
         try (ShardLeaderClient firstGroupClient = clientFactory.leaderClient(ShardGroupTopology.FIRST)) {
-            var _ = firstGroupClient.call(TopologyChangeExecutor.REMOVE, out -> out.writeInt(group));
+            var _ = firstGroupClient.call(TopologyChangeExecutor.REMOVE_GROUP_RPC, out -> out.writeInt(group));
             return true;
         }
     }
@@ -126,14 +126,14 @@ public final class ShardGroupAdmin {
      *
      * @param lostGroups the groups that are declared lost; all others must respond
      */
-    public int takeOver(int targetGroup, List<Integer> lostGroups) throws IOException {
+    public int takeOverOrphanedShards(int targetGroup, List<Integer> lostGroups) throws IOException {
         var _ = requireGroup(targetGroup);
         // Start with all shards, and clear each shard that a responding group owns.
         long unownedShards = -1L;
         long shardsOwnedElsewhere = 0;
         Map<Integer, Long> leavingShardsByGroup = new TreeMap<>();
         boolean isInCutover = false;
-        List<GroupOverview> overviews = list();
+        List<GroupOverview> overviews = fetchGroupOverviews();
         for (GroupOverview overview : overviews) {
             ShardGroupStatus state = overview.state();
             if ((state == null) != lostGroups.contains(overview.number())) {
@@ -178,14 +178,14 @@ public final class ShardGroupAdmin {
      * take-over, so a returning lost group could later displace it and discard its writes.
      */
     private static void ensureNoOlderCopy(List<GroupOverview> overviews, int targetGroup) throws RpcRefusedException {
-        Map<Integer, Map<Integer, Long>> moves = new TreeMap<>();
+        Map<Integer, Map<Integer, Long>> epochsByGroup = new TreeMap<>();
         for (GroupOverview overview : overviews) {
             ShardGroupStatus state = overview.state();
-            moves.put(overview.number(), state == null ? Map.of() : state.moves());
+            epochsByGroup.put(overview.number(), state == null ? Map.of() : state.moves());
         }
         for (Map.Entry<Integer, Long> targetShard :
-                moves.getOrDefault(targetGroup, Map.of()).entrySet()) {
-            for (Map.Entry<Integer, Map<Integer, Long>> otherGroup : moves.entrySet()) {
+                epochsByGroup.getOrDefault(targetGroup, Map.of()).entrySet()) {
+            for (Map.Entry<Integer, Map<Integer, Long>> otherGroup : epochsByGroup.entrySet()) {
                 if (otherGroup.getValue().getOrDefault(targetShard.getKey(), Long.MAX_VALUE) < targetShard.getValue()) {
                     throw new RpcRefusedException("group " + otherGroup.getKey() + " still has an older copy of shard "
                             + targetShard.getKey() + "; repeat this when it has reached group " + targetGroup);
@@ -199,9 +199,9 @@ public final class ShardGroupAdmin {
      * This method stops it from waiting for groups that are temporarily down. Returns the number of shards taken over,
      * which is always 0.
      */
-    public int stopWaiting(int restoredGroup, List<Integer> downGroups) throws IOException {
+    public int stopWaitingForGroups(int restoredGroup, List<Integer> downGroups) throws IOException {
         downGroups.forEach(this::requireGroup);
-        for (GroupOverview overview : list()) {
+        for (GroupOverview overview : fetchGroupOverviews()) {
             if (overview.state() != null && downGroups.contains(overview.number())) {
                 throw new RpcRefusedException("group " + overview.number() + " answers, so it is not down");
             }
@@ -212,9 +212,9 @@ public final class ShardGroupAdmin {
     }
 
     /** Removes a group's superseded copies of shards that other groups have taken over, and returns their count. */
-    public int discard(int group) throws IOException {
+    public int discardSupersededShards(int group) throws IOException {
         try (ShardLeaderClient client = clientFactory.leaderClient(requireGroup(group))) {
-            long owned = list().stream()
+            long owned = fetchGroupOverviews().stream()
                     .map(GroupOverview::state)
                     .filter(Objects::nonNull)
                     .flatMap(state -> state.moves().keySet().stream())
@@ -245,7 +245,7 @@ public final class ShardGroupAdmin {
     }
 
     /** Migrates a shard, retrying across leader changes. Returns false if the target group already owns it. */
-    public boolean move(int shard, int targetGroup) throws IOException {
+    public boolean migrateShard(int shard, int targetGroup) throws IOException {
         if (shard < 0 || shard >= HashSlots.SHARDS) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the shards are 0 to " + (HashSlots.SHARDS - 1));
         }

@@ -108,7 +108,7 @@ final class ShardGroupAnnouncer {
      * handles its first request.
      */
     void start(ClusterGrid grid) {
-        rpc.on(CHANGED_RPC, request -> {
+        rpc.registerHandler(CHANGED_RPC, request -> {
             rpc.hints().invalidate(request.readInt());
             // Confirm the leadership first: a former leader must not acknowledge in place of its successor.
             rpc.awaitCommitted();
@@ -119,8 +119,8 @@ final class ShardGroupAnnouncer {
         }
         node.records().onChange(_ -> recordChanges.incrementAndGet());
         node.onRoleChange(wakeUp::release);
-        node.groups().onSuspect(rpc.hints()::invalidate);
-        var _ = rpc.run(() -> {
+        node.groups().setStalenessListener(rpc.hints()::invalidate);
+        var _ = rpc.tryRunInBackground(() -> {
             try (ClusterGrid.Registration _ = grid.consume(TOPIC, (_, body) -> onHint(body))) {
                 while (!rpc.isClosed()) {
                     announce(grid);
@@ -152,7 +152,7 @@ final class ShardGroupAnnouncer {
     }
 
     private void announce(ClusterGrid grid) {
-        List<Integer> others = node.groups().others();
+        List<Integer> others = node.groups().otherGroups();
         if (node.role() != ReplicationRole.PRIMARY || others.isEmpty()) {
             revision = ShardGroupHints.NO_REVISION;
             announcedState = null;
@@ -183,16 +183,16 @@ final class ShardGroupAnnouncer {
      */
     private boolean detectChange() {
         PolledState current = new PolledState(
-                Objects.requireNonNull(node.leadership()).leader(),
+                Objects.requireNonNull(node.leaderTracker()).leader(),
                 clientFactory.raftClient().otherMembers(""),
                 IntStream.range(0, HashSlots.SHARDS)
                         .mapToObj(shard -> node.engine().shard(shard).placement())
                         .toList(),
                 migratingShards.getAsLong(),
                 recordChanges.get(),
-                node.records().areListenersCurrent());
+                node.records().haveListenersCaughtUp());
         long offset = node.time().now() - TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-        long ahead = node.time().wallAheadMillis();
+        long ahead = node.time().currentClientOffsetMillis();
         if (current.equals(announcedState)
                 && Math.abs(offset - clockOffsetMillis) < CLOCK_CHANGE_MILLIS_MIN
                 && Math.abs(ahead - wallAheadMillis) < CLOCK_CHANGE_MILLIS_MIN) {
@@ -221,7 +221,7 @@ final class ShardGroupAnnouncer {
                 return;
             }
             inFlight = true;
-            if (!rpc.run(() -> send(latestRevision))) {
+            if (!rpc.tryRunInBackground(() -> send(latestRevision))) {
                 inFlight = false;
             }
         }
@@ -236,7 +236,7 @@ final class ShardGroupAnnouncer {
                 acknowledgedRevision = latestRevision;
             } catch (IOException | SynapException e) {
                 LOG.debug("group {} is notified later", group, e);
-                node.groups().suspect(group);
+                node.groups().reportPossiblyStale(group);
             } finally {
                 inFlight = false;
             }

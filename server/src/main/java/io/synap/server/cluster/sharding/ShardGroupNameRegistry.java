@@ -44,20 +44,20 @@ public final class ShardGroupNameRegistry {
     private record Reservation(int number, List<ClusterMember> founders) {}
 
     /** A node that waits for its group to be formed. */
-    private record Applicant(String group, ClusterMember member) {}
+    private record WaitingNode(String group, ClusterMember member) {}
 
     private static final String RECORD_PREFIX = "group-name/";
-    private static final int FOUNDERS = 3;
-    private static final int APPLICANTS_MAX = 1024;
-    private static final long APPLICANT_TTL_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final int FOUNDER_COUNT = 3;
+    private static final int WAITING_NODES_MAX = 1024;
+    private static final long WAITING_NODE_TTL_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long COMMIT_TIMEOUT_SECONDS = 10;
 
     private final ShardGroupRpcClient rpc;
     private final ShardLeaderClientFactory clientFactory;
     private final ReentrantLock lock;
 
-    /** The time of each applicant's last request. Guarded by the lock. */
-    private final Map<Applicant, Long> applicants = new LinkedHashMap<>();
+    /** The time of each waiting node's last request. Guarded by the lock. */
+    private final Map<WaitingNode, Long> waitingNodes = new LinkedHashMap<>();
 
     private ShardGroupNameRegistry(ShardGroupRpcClient rpc, RaftGroupClient raftClient) {
         this.rpc = rpc;
@@ -66,14 +66,14 @@ public final class ShardGroupNameRegistry {
     }
 
     /** Registers the handlers that serve {@link ShardGroupNameClient} while this node leads group 1. */
-    public static void serve(ShardGroupRpcClient rpc, RaftGroupClient raftClient) {
+    public static void registerHandlers(ShardGroupRpcClient rpc, RaftGroupClient raftClient) {
         ShardGroupNameRegistry registry = new ShardGroupNameRegistry(rpc, raftClient);
-        rpc.on(
+        rpc.registerHandler(
                 FIRST_GROUP_RPC,
                 _ -> placementResponse(
                         registry.clientFactory.members(ShardGroupTopology.FIRST), /* bootstraps= */ false));
-        rpc.on(PLACE_NODE_RPC, in -> registry.handleUnderLock(registry::handlePlacement, in));
-        rpc.on(REGISTER_RPC, in -> registry.handleUnderLock(registry::handleRegistration, in));
+        rpc.registerHandler(PLACE_NODE_RPC, in -> registry.handleUnderLock(registry::handlePlacement, in));
+        rpc.registerHandler(REGISTER_RPC, in -> registry.handleUnderLock(registry::handleRegistration, in));
     }
 
     /** The number of a node's group according to its data: 1 until the group has been added to another cluster. */
@@ -82,12 +82,12 @@ public final class ShardGroupNameRegistry {
     }
 
     /** Whether the group of a node has neither data nor other groups. It locks one shard after the other. */
-    public static boolean canBeAdded(DataNode node) {
+    public static boolean isEmptyStandaloneGroup(DataNode node) {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.engine().shard(index);
             shard.lockForInspection();
             try {
-                if (TopologyChangeExecutor.hasData(node, shard)) {
+                if (TopologyChangeExecutor.hasUserData(node, shard)) {
                     return false;
                 }
             } finally {
@@ -119,10 +119,10 @@ public final class ShardGroupNameRegistry {
     private Body handlePlacement(DataInputStream in) throws IOException, InterruptedException {
         String group = in.readUTF();
         ClusterMember member = ClusterMember.parse(in.readUTF());
-        Reservation reservation = find(group);
+        Reservation reservation = findReservation(group);
         if (reservation == null) {
-            reservation = new Reservation(0, chooseFounders(new Applicant(group, member)));
-            store(group, reservation);
+            reservation = new Reservation(0, registerWaitingNodeAndChooseFounders(new WaitingNode(group, member)));
+            storeReservation(group, reservation);
         }
         // Wait for the commit even if the reservation already existed, because it may come from an earlier request
         // whose commit timed out.
@@ -131,7 +131,7 @@ public final class ShardGroupNameRegistry {
             return placementResponse(clientFactory.members(reservation.number()), /* bootstraps= */ false);
         }
         if (!reservation.founders().contains(member)) {
-            throw reservedFor(group, reservation);
+            throw nameReservedError(group, reservation);
         }
         return placementResponse(reservation.founders(), /* bootstraps= */ true);
     }
@@ -140,31 +140,31 @@ public final class ShardGroupNameRegistry {
      * Records the requester as waiting, and returns the first three waiting nodes of its group by name. Refuses while
      * fewer are waiting.
      */
-    private List<ClusterMember> chooseFounders(Applicant requester) throws RpcRefusedException {
+    private List<ClusterMember> registerWaitingNodeAndChooseFounders(WaitingNode requester) throws RpcRefusedException {
         long now = System.nanoTime();
-        applicants.values().removeIf(requestNanos -> now - requestNanos > APPLICANT_TTL_NANOS);
+        waitingNodes.values().removeIf(requestNanos -> now - requestNanos > WAITING_NODE_TTL_NANOS);
         // Drop the requester's earlier entries, which have its address, or its name in the same group.
-        applicants
+        waitingNodes
                 .keySet()
-                .removeIf(applicant ->
-                        applicant.member().address().equals(requester.member().address())
-                                || (applicant.group().equals(requester.group())
-                                        && applicant
+                .removeIf(waitingNode ->
+                        waitingNode.member().address().equals(requester.member().address())
+                                || (waitingNode.group().equals(requester.group())
+                                        && waitingNode
                                                 .member()
                                                 .name()
                                                 .equals(requester.member().name())));
-        if (applicants.size() < APPLICANTS_MAX) {
-            applicants.put(requester, now);
+        if (waitingNodes.size() < WAITING_NODES_MAX) {
+            waitingNodes.put(requester, now);
         }
-        List<ClusterMember> waiting = applicants.keySet().stream()
-                .filter(applicant -> applicant.group().equals(requester.group()))
-                .map(Applicant::member)
+        List<ClusterMember> waiting = waitingNodes.keySet().stream()
+                .filter(waitingNode -> waitingNode.group().equals(requester.group()))
+                .map(WaitingNode::member)
                 .sorted(Comparator.comparing(ClusterMember::name))
-                .limit(FOUNDERS)
+                .limit(FOUNDER_COUNT)
                 .toList();
-        if (waiting.size() < FOUNDERS) {
+        if (waiting.size() < FOUNDER_COUNT) {
             throw new RpcRefusedException("the cluster has no group " + requester.group() + "; it is formed when "
-                    + FOUNDERS + " nodes with this grid.group wait, and so far these do: "
+                    + FOUNDER_COUNT + " nodes with this grid.group wait, and so far these do: "
                     + ClusterTopology.encode(waiting));
         }
         return waiting;
@@ -175,7 +175,7 @@ public final class ShardGroupNameRegistry {
         String group = in.readUTF();
         List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
         int senderGroupNumber = in.readInt();
-        Reservation reservation = find(group);
+        Reservation reservation = findReservation(group);
         if (reservation != null && reservation.number() != 0) {
             if (reservation.number() != senderGroupNumber) {
                 throw new RpcRefusedException("group " + reservation.number() + " has the name " + group);
@@ -184,15 +184,17 @@ public final class ShardGroupNameRegistry {
             return Body.NONE;
         }
         if (reservation == null) {
-            store(group, new Reservation(0, members));
+            storeReservation(group, new Reservation(0, members));
         } else if (Collections.disjoint(reservation.founders(), members)) {
-            throw reservedFor(group, reservation);
+            throw nameReservedError(group, reservation);
         }
-        store(group, new Reservation(new ShardGroupAdmin(clientFactory).add(ClusterTopology.encode(members)), members));
+        storeReservation(
+                group,
+                new Reservation(new ShardGroupAdmin(clientFactory).addGroup(ClusterTopology.encode(members)), members));
         return Body.NONE;
     }
 
-    private static RpcRefusedException reservedFor(String group, Reservation reservation) {
+    private static RpcRefusedException nameReservedError(String group, Reservation reservation) {
         return new RpcRefusedException("the name " + group + " is reserved for "
                 + ClusterTopology.encode(reservation.founders())
                 + ", which are not added yet; if they never will be, choose another grid.group");
@@ -206,7 +208,7 @@ public final class ShardGroupNameRegistry {
     }
 
     /** Returns the reservation of a name, or null if the name is free. */
-    private @Nullable Reservation find(String group) {
+    private @Nullable Reservation findReservation(String group) {
         String[] parts = readRecord(rpc.node(), RECORD_PREFIX + group).split(" ", -1);
         if (parts[0].isEmpty()) {
             return null;
@@ -219,7 +221,7 @@ public final class ShardGroupNameRegistry {
         return isRemoved ? null : new Reservation(number, ClusterTopology.parseMembers(parts[1]));
     }
 
-    private void store(String group, Reservation reservation) throws IOException, InterruptedException {
+    private void storeReservation(String group, Reservation reservation) throws IOException, InterruptedException {
         writeRecord(
                 rpc.node(),
                 RECORD_PREFIX + group,

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  * Polls another shard group for its leader, shards, members and time, until that group is removed. It runs on each
  * member, on its own thread. {@link ShardGroupHints} skips the polls of a group that is known to be unchanged.
  *
- * <p>If both groups have a shard, the higher migration count ({@code moves}, an ownership epoch) wins, and the leader
- * deletes its stale copy. The exception is a take-over, in which an operator gave the shard to the other group without
- * its data. The local copy is then marked as superseded: kept, but not served.
+ * <p>If both groups have a shard, the higher migration count (the ownership epoch) wins, and the leader deletes its
+ * stale copy. The exception is a take-over, in which an operator gave the shard to the other group without its data.
+ * The local copy is then marked as superseded: kept, but not served.
  */
 final class ShardGroupPoller {
 
@@ -75,9 +75,9 @@ final class ShardGroupPoller {
         try (ShardLeaderClient client = clientFactory.leaderClient(peerGroup, TIMEOUT)) {
             ShardGroupHints.PollSchedule schedule = hints.schedule(peerGroup);
             // begin() waits until a poll is due. A poll that is not marked complete is repeated.
-            for (schedule.begin(); groupTopology.others().contains(peerGroup); schedule.begin()) {
+            for (schedule.begin(); groupTopology.otherGroups().contains(peerGroup); schedule.begin()) {
                 try {
-                    if (poll(client)) {
+                    if (fetchAndApplyStatus(client)) {
                         schedule.complete();
                     }
                     wasReachable = true;
@@ -101,7 +101,7 @@ final class ShardGroupPoller {
     }
 
     /** Fetches the other group's status and applies it. Returns false while this group's clock is still catching up. */
-    private boolean poll(ShardLeaderClient client) throws IOException, InterruptedException {
+    private boolean fetchAndApplyStatus(ShardLeaderClient client) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
         ShardGroupStatus status = ShardGroupStatus.fetch(client);
         long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
@@ -121,9 +121,9 @@ final class ShardGroupPoller {
         boolean isTimeSynced = syncTime(status.time(), roundTripMillis);
         if (node.role() == ReplicationRole.PRIMARY) {
             for (Map.Entry<Integer, Long> entry : status.moves().entrySet()) {
-                dropIfStale(entry.getKey(), entry.getValue());
+                removeOrSupersedeStaleCopy(entry.getKey(), entry.getValue());
             }
-            var _ = topologyChanges.change(current -> {
+            var _ = topologyChanges.updateTopology(current -> {
                 // Group 1 decides which groups exist, so other groups adopt its list. Group 1 itself adopts only groups
                 // that it has forgotten in a restore.
                 ClusterTopology next = peerGroup == ShardGroupTopology.FIRST
@@ -135,7 +135,7 @@ final class ShardGroupPoller {
             });
             restoreFence.markReconciled(List.of(peerGroup));
             if (peerGroup == ShardGroupTopology.FIRST) {
-                reportLaterGroups(client, status.topology());
+                reportGroupsUnknownToFirstGroup(client, status.topology());
             }
         }
         hints.onPoll(peerGroup, status.revision());
@@ -146,7 +146,7 @@ final class ShardGroupPoller {
      * Reports groups that group 1 does not know: after a restore, it does not poll the groups that were added after its
      * backup. Earlier versions ignore the request body.
      */
-    private void reportLaterGroups(ShardLeaderClient firstGroupClient, ClusterTopology firstGroupTopology)
+    private void reportGroupsUnknownToFirstGroup(ShardLeaderClient firstGroupClient, ClusterTopology firstGroupTopology)
             throws IOException {
         ClusterTopology ownTopology = clientFactory.topology();
         if (!firstGroupTopology.withLaterGroupsOf(ownTopology).equals(firstGroupTopology)) {
@@ -158,7 +158,7 @@ final class ShardGroupPoller {
      * Removes or supersedes the local copy of a shard that the other group has acquired since. This group can have such
      * a copy if it was restored from a backup or declared lost.
      */
-    private void dropIfStale(int shard, long migrationCount) throws IOException, InterruptedException {
+    private void removeOrSupersedeStaleCopy(int shard, long migrationCount) throws IOException, InterruptedException {
         ShardPlacement placement = node.engine().shard(shard).placement();
         // This includes a leaving shard: its target may be lost too, so the migration may never finish.
         if (placement.isOwned() && MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
@@ -170,7 +170,7 @@ final class ShardGroupPoller {
         // in its count, so it is deleted here only if the shard has migrated once more.
         boolean hasCopy = placement.state() == State.SERVED || placement.state() == State.LEAVING;
         if (!hasCopy
-                || placement.moves() >= migrationCount
+                || placement.epoch() >= migrationCount
                 || MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
             return;
         }
@@ -187,20 +187,20 @@ final class ShardGroupPoller {
         NodeClock clock = node.time();
         boolean isLeader = node.role() == ReplicationRole.PRIMARY;
         if (hasNoShards()) {
-            if (groupTopology.others().stream()
-                            .filter(entry -> groupTopology.shardsOf(entry) != 0)
+            if (groupTopology.otherGroups().stream()
+                            .filter(group -> groupTopology.shardsOf(group) != 0)
                             .findFirst()
                             .orElse(0)
                     == peerGroup) {
-                clock.follow(peerTime, roundTripMillis);
+                clock.followLeader(peerTime, roundTripMillis);
             }
             if (isLeader) {
                 // Stay this group's time source, without advancing the clock.
-                clock.lead(0);
+                clock.becomeLeader(0);
             }
         } else if (isLeader && groupTopology.shardsOf(peerGroup) != 0) {
             // lead() advances the clock to at least this time.
-            clock.lead(Math.min(peerTime.stateMillis(), clock.now() + SLEW_MILLIS));
+            clock.becomeLeader(Math.min(peerTime.stateMillis(), clock.now() + SLEW_MILLIS));
             return clock.now() >= peerTime.stateMillis();
         }
         return true;

@@ -63,7 +63,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     /** A background task, which may run until it is interrupted. */
     @FunctionalInterface
-    public interface Work {
+    public interface BackgroundTask {
         void run() throws InterruptedException;
     }
 
@@ -142,7 +142,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     /** Returns the number of this node's group. */
-    public int self() {
+    public int ownGroupNumber() {
         return clientFactory.topology().self();
     }
 
@@ -150,7 +150,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
      * Registers the handler for one kind of RPC. Each response starts with an error code, which is empty on success;
      * the body or the error message follows.
      */
-    public void on(String rpcName, RpcHandler handler) {
+    public void registerHandler(String rpcName, RpcHandler handler) {
         handlerRegistry.accept(rpcName, request -> {
             try {
                 Body response = handler.handle(request);
@@ -168,20 +168,20 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     /** Registers the handler for one kind of RPC of a {@link ScatterGather.Job}. */
-    public void onShards(String rpcName, ShardHandler handler) {
+    public void registerShardHandler(String rpcName, ShardHandler handler) {
         ReentrantLock lock = new ReentrantLock();
         ShardAccessor[] access = new ShardAccessor[1];
         ShardResponder serialized = (shards, request, out) -> {
             lock.lockInterruptibly();
             try {
                 // The accessor is created on first use, and is guarded by the lock.
-                access[0] = access[0] == null ? node.newAccess() : access[0];
-                respond(handler, access[0], shards, request, out);
+                access[0] = access[0] == null ? node.newAccessor() : access[0];
+                runHandlerInBatch(handler, access[0], shards, request, out);
             } finally {
                 lock.unlock();
             }
         };
-        on(rpcName, request -> handleShards(serialized, request));
+        registerHandler(rpcName, request -> handleShards(serialized, request));
     }
 
     @FunctionalInterface
@@ -190,10 +190,10 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 throws IOException, InterruptedException;
     }
 
-    private static void respond(
+    private static void runHandlerInBatch(
             ShardHandler handler, ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
             throws IOException, InterruptedException {
-        access.tick();
+        access.refreshClockAndBudget();
         try {
             handler.handle(access, shards, request, out);
         } finally {
@@ -273,11 +273,11 @@ public final class ShardGroupRpcClient implements ScatterGather {
         } else if (backgroundExecutor.isShutdown()) {
             closeClients(pool);
         }
-        return bodyOf(response);
+        return unwrapResponse(response);
     }
 
-    /** The body of a response from a handler that was registered with {@link #on}. Throws the handler's {@link SynapException}. */
-    public static DataInputStream bodyOf(DataInputStream response) throws IOException {
+    /** The body of a response from a handler that was registered with {@link #registerHandler}. Throws the handler's {@link SynapException}. */
+    public static DataInputStream unwrapResponse(DataInputStream response) throws IOException {
         String code = response.readUTF();
         if (!code.isEmpty()) {
             throw new SynapException(ErrorCode.valueOf(code), ShardGroupRpcCodec.readString(response));
@@ -304,7 +304,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
             if (response != null) {
                 return response;
             }
-            retries.pause();
+            retries.sleepOrThrowIfExpired();
         }
     }
 
@@ -400,7 +400,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
             if (pendingShards == 0) {
                 return responses;
             }
-            retries.pause();
+            retries.sleepOrThrowIfExpired();
         }
     }
 
@@ -448,7 +448,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
             return System.nanoTime() - deadline > 0;
         }
 
-        void pause() throws InterruptedException {
+        void sleepOrThrowIfExpired() throws InterruptedException {
             if (isExpired()) {
                 throw lastFailure;
             }
@@ -461,11 +461,11 @@ public final class ShardGroupRpcClient implements ScatterGather {
      *
      * @return false if the server is already stopping
      */
-    public boolean run(Work work) {
+    public boolean tryRunInBackground(BackgroundTask task) {
         try {
             backgroundExecutor.execute(() -> {
                 try {
-                    work.run();
+                    task.run();
                 } catch (InterruptedException e) {
                     LOG.debug("work for other groups ends, because the server stops", e);
                 }

@@ -142,19 +142,19 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         this.announcer = new ShardGroupAnnouncer(clientFactory, rpcClient, migrations::migratingShards);
         this.metrics = new ShardGroupTrafficMetrics(announcer::hintsReceived);
         handlers.put(ShardGroupStatus.REQUEST, this::handleStatus);
-        handlers.put(MigrationTarget.BEGIN_RPC, migrationTarget::begin);
-        handlers.put(MigrationTarget.CHUNK_RPC, migrationTarget::receiveChunk);
-        handlers.put(MigrationTarget.HOLD_RPC, migrationTarget::hold);
+        handlers.put(MigrationTarget.BEGIN_RPC, migrationTarget::handleBegin);
+        handlers.put(MigrationTarget.CHUNK_RPC, migrationTarget::handleChunk);
+        handlers.put(MigrationTarget.HOLD_RPC, migrationTarget::handleHoldHistoryFiles);
         handlers.put(MigrationFileReceiver.MISSING_FILES_RPC, fileReceiver::listMissingFiles);
         handlers.put(MigrationFileReceiver.CHUNK_RPC, fileReceiver::receiveChunk);
-        handlers.put(MigrationTarget.TAKE_OVER_RPC, request -> migrationTarget.takeOver(request, restoreFence));
-        handlers.put(MigrationTarget.DISCARD_RPC, migrationTarget::discard);
+        handlers.put(MigrationTarget.TAKE_OVER_RPC, request -> migrationTarget.handleTakeOver(request, restoreFence));
+        handlers.put(MigrationTarget.DISCARD_RPC, migrationTarget::handleDiscardSuperseded);
         handlers.put(ShardMigrationScheduler.MOVE_RPC, migrations::move);
         handlers.put(ShardMigrationScheduler.ABORT_RPC, migrations::abort);
-        handlers.put(TopologyChangeExecutor.ADD, topologyChanges::add);
-        handlers.put(TopologyChangeExecutor.JOIN, topologyChanges::join);
-        handlers.put(TopologyChangeExecutor.REMOVE, topologyChanges::remove);
-        rpcClient.on(ShardSizeReport.REQUEST, _ -> ShardSizeReport.measure(node, committer)::writeTo);
+        handlers.put(TopologyChangeExecutor.ADD_GROUP_RPC, topologyChanges::handleAddGroup);
+        handlers.put(TopologyChangeExecutor.JOIN_RPC, topologyChanges::handleJoin);
+        handlers.put(TopologyChangeExecutor.REMOVE_GROUP_RPC, topologyChanges::handleRemoveGroup);
+        rpcClient.registerHandler(ShardSizeReport.REQUEST, _ -> ShardSizeReport.measure(node, committer)::writeTo);
     }
 
     /** Returns the client through which server features send RPCs and register their handlers. */
@@ -166,7 +166,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
      * Starts exchanging change notifications over the grid (a best-effort message bus), so that unchanged groups need
      * not be polled. Must be called before {@link #start}.
      */
-    public void exchangeHints(ClusterGrid grid) {
+    public void startChangeNotifications(ClusterGrid grid) {
         announcer.start(grid);
     }
 
@@ -191,16 +191,16 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     }
 
     public void start() {
-        watchTopology(this::readTopology);
+        watchTopology(this::applyStoredTopology);
     }
 
-    private void watchTopology(Runnable reader) {
+    private void watchTopology(Runnable listener) {
         node.records().onChange(name -> {
             if (name.equals(ClusterTopology.RECORD)) {
-                reader.run();
+                listener.run();
             }
         });
-        reader.run();
+        listener.run();
     }
 
     /**
@@ -221,7 +221,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         restoreFence.onElected(mayBeRestored);
     }
 
-    private synchronized void readTopology() {
+    private synchronized void applyStoredTopology() {
         String text = storedTopology(node);
         ClusterTopology topology = ClusterTopology.of(text);
         node.groups().setGroups(topology.self(), topology.others(), text);
@@ -247,7 +247,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private void runMaintenance() {
         try {
             while (true) {
-                List<Integer> others = node.groups().others();
+                List<Integer> others = node.groups().otherGroups();
                 pollers.values().removeIf(Future::isDone);
                 for (int group : others) {
                     pollers.computeIfAbsent(
@@ -262,9 +262,9 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                                             group)::run));
                 }
                 if (node.role() == ReplicationRole.PRIMARY) {
-                    resumeMigrations();
+                    resumeAndCleanUpMigrations();
                 }
-                updateRecords();
+                updateRestoreFenceAndCopyGuard();
                 fileReceiver.removeAbandoned();
                 long waitMillis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL_MILLIS;
                 var _ = topologyChanged.tryAcquire(waitMillis, TimeUnit.MILLISECONDS);
@@ -278,7 +278,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
      * Updates the restore fence, and stores which groups have confirmed that this group is the original and not a
      * restored copy.
      */
-    private void updateRecords() throws InterruptedException {
+    private void updateRestoreFenceAndCopyGuard() throws InterruptedException {
         try {
             restoreFence.update();
             new GroupCopyGuard(clientFactory).store(committer);
@@ -287,10 +287,10 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         }
     }
 
-    private void resumeMigrations() throws InterruptedException {
+    private void resumeAndCleanUpMigrations() throws InterruptedException {
         try {
             migrations.resume();
-            migrationTarget.removeAbandoned();
+            migrationTarget.removeTimedOutCopies();
         } catch (IOException e) {
             LOG.warn("an incomplete copy of a shard cannot be removed now: {}", e.getMessage());
         }
@@ -304,7 +304,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private Body handleStatus(DataInputStream in) throws IOException, InterruptedException {
         if (in.available() > 0) {
             ClusterTopology reported = ClusterTopology.parse(in.readUTF());
-            restoreFence.ifFenced(() -> topologyChanges.change(current -> current.withLaterGroupsOf(reported)));
+            restoreFence.ifFenced(() -> topologyChanges.updateTopology(current -> current.withLaterGroupsOf(reported)));
         }
         return this::writeStatus;
     }
@@ -322,12 +322,12 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             if (placement.isOwned()) {
                 // A LEAVING placement already counts the pending migration. Report the count before it, so that the
                 // target wins once it serves the shard.
-                migrationCounts.put(index, placement.moves() - (isLeaving ? 1 : 0));
+                migrationCounts.put(index, placement.epoch() - (isLeaving ? 1 : 0));
                 leavingShardMask |= isLeaving ? 1L << index : 0;
                 keys += shard.keyCount();
             }
         }
-        Server leader = Objects.requireNonNull(node.leadership()).leader();
+        Server leader = Objects.requireNonNull(node.leaderTracker()).leader();
         if (leader == null) {
             throw new IOException("the group has no leader");
         }
@@ -367,15 +367,16 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         try {
             long requestBytes = in.available();
             String clusterId = in.readUTF();
-            int sender = in.readInt();
-            int group = in.readInt();
+            int senderGroup = in.readInt();
+            int targetGroup = in.readInt();
             String rpcName = in.readUTF();
-            Body body = resolveHandler(clusterId, sender, group, rpcName).handle(in);
+            Body body = validateRequestAndFindHandler(clusterId, senderGroup, targetGroup, rpcName)
+                    .handle(in);
             byte[] response = ShardGroupRpcCodec.encode(out -> {
                 out.writeByte(ShardLeaderClient.OK);
                 body.writeTo(out);
             });
-            if (sender != node.groups().ownGroup()) {
+            if (senderGroup != node.groups().ownGroup()) {
                 metrics.recordRpc(rpcName, requestBytes + response.length);
             }
             return response;
@@ -390,7 +391,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         }
     }
 
-    private RpcHandler resolveHandler(String clusterId, int sender, int group, String rpcName) throws IOException {
+    private RpcHandler validateRequestAndFindHandler(String clusterId, int senderGroup, int targetGroup, String rpcName)
+            throws IOException {
         RpcHandler handler = handlers.get(rpcName);
         if (handler == null) {
             throw new RpcRefusedException("the version of this group does not support the RPC '" + rpcName + "'");
@@ -398,23 +400,24 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         if (node.role() != ReplicationRole.PRIMARY && !MigrationFileReceiver.FOLLOWER_RPCS.contains(rpcName)) {
             throw new IOException("this server does not lead its group");
         }
-        if (rpcName.equals(TopologyChangeExecutor.JOIN)) {
+        if (rpcName.equals(TopologyChangeExecutor.JOIN_RPC)) {
             return handler;
         }
         ClusterTopology topology = clientFactory.topology();
         // A member of group 1 may send a request before it has learned the cluster ID.
         if (!clusterId.equals(topology.clusterId())
                 && !(clusterId.isEmpty() && topology.self() == ShardGroupTopology.FIRST)) {
-            throw new RpcRefusedException("the servers of group " + group + " belong to another cluster");
+            throw new RpcRefusedException("the servers of group " + targetGroup + " belong to another cluster");
         }
-        if (group != topology.self()) {
-            throw new RpcRefusedException("group " + topology.self() + " runs at the addresses of group " + group);
+        if (targetGroup != topology.self()) {
+            throw new RpcRefusedException(
+                    "group " + topology.self() + " runs at the addresses of group " + targetGroup);
         }
         // A removed group may still be running.
-        if (sender != topology.self()
-                && !topology.others().contains(sender)
+        if (senderGroup != topology.self()
+                && !topology.others().contains(senderGroup)
                 && !rpcName.equals(ShardGroupStatus.REQUEST)) {
-            throw new IOException("group " + sender + " does not belong to the cluster");
+            throw new IOException("group " + senderGroup + " does not belong to the cluster");
         }
         return handler;
     }

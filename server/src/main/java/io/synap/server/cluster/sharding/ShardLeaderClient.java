@@ -145,7 +145,7 @@ public final class ShardLeaderClient implements Closeable {
     private ShardGroupRpcConnection connectToMember(ClusterMember member) throws IOException {
         RaftGroupClient groupClient = raftClient.newClientFor(List.of(member));
         try {
-            if (groupClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
+            if (groupClient.discoverAndAdoptCluster(member) == RaftGroupClient.BootstrapStage.EXISTS) {
                 return groupClient.connect(member.name(), timeout);
             }
         } catch (IOException
@@ -162,8 +162,8 @@ public final class ShardLeaderClient implements Closeable {
                 + " has no leader, or does not answer; names and addresses are those of its cluster.nodes");
         for (ClusterMember candidate : candidates) {
             try {
-                String leader = groupClient.discover(candidate) == RaftGroupClient.BootstrapStage.EXISTS
-                        ? groupClient.status().leader()
+                String leader = groupClient.discoverAndAdoptCluster(candidate) == RaftGroupClient.BootstrapStage.EXISTS
+                        ? groupClient.fetchClusterStatus().leader()
                         : "";
                 if (!leader.isEmpty()) {
                     return groupClient.connect(leader, timeout);

@@ -57,7 +57,7 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient raftClient
         IOException failure = new IOException("no member of group " + group + " answers");
         for (ClusterMember member : knownMembers) {
             try {
-                if (groupClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
+                if (groupClient.discoverAndAdoptCluster(member) == RaftGroupClient.BootstrapStage.EXISTS) {
                     return groupClient;
                 }
             } catch (IOException

@@ -53,7 +53,7 @@ final class ShardMigrationCommitter {
 
     ShardMigrationCommitter(DataNode node) {
         this.node = node;
-        this.shardAccessor = node.newAccess();
+        this.shardAccessor = node.newAccessor();
         node.onSynced(position -> {
             synchronized (commitSignal) {
                 commitSignal.notifyAll();
@@ -91,7 +91,7 @@ final class ShardMigrationCommitter {
      * not served. See {@link ShardPlacement#isSuperseded}.
      */
     void supersede(int shard, ShardPlacement expected, int byGroup) throws IOException, InterruptedException {
-        setPlacement(shard, expected, new ShardPlacement(ShardPlacement.State.SERVED, byGroup, expected.moves()));
+        setPlacement(shard, expected, new ShardPlacement(ShardPlacement.State.SERVED, byGroup, expected.epoch()));
         LOG.error("{}", node.groups().describeSuperseded(shard));
     }
 
@@ -102,7 +102,7 @@ final class ShardMigrationCommitter {
      */
     synchronized void ensureDiskSpace() throws RpcRefusedException {
         try {
-            shardAccessor.ensureDiskSpace();
+            shardAccessor.requireDiskSpace();
         } catch (SynapException e) {
             throw new RpcRefusedException("group " + node.groups().ownGroup() + " has no disk space for the shard");
         }
@@ -141,22 +141,22 @@ final class ShardMigrationCommitter {
 
     /** Returns the log position that a read of all shards would have to wait for. */
     private synchronized long readBarrierPosition() {
-        shardAccessor.observeAll();
+        shardAccessor.holdReplyForAllShards();
         shardAccessor.endBatch();
         return shardAccessor.takeAwaitedPosition();
     }
 
     /** Runs a change under the shard locks, and returns the log position whose commit the caller must await. */
     private synchronized long execute(long shards, Change change) throws IOException, InterruptedException {
-        shardAccessor.tick();
-        shardAccessor.ensureServing();
+        shardAccessor.refreshClockAndBudget();
+        shardAccessor.requireCanLogWrite();
         shardAccessor.awaitLogSpace(CHUNK_BYTES_MAX + OVERHEAD_BYTES);
-        shardAccessor.lockAny(shards);
+        shardAccessor.beginWithoutOwnershipCheck(shards);
         try {
             change.apply((shard, operation) -> {
                 long encoded = shardAccessor.scratch(OperationCodec.encodedLengthMax(operation));
                 var _ = OperationCodec.encode(operation, encoded);
-                shardAccessor.applyAndLog(shard, encoded);
+                shardAccessor.applyControlOperation(shard, encoded);
             });
         } finally {
             // This ends the local transaction and unlocks the shards. The Raft commit follows later.
@@ -169,7 +169,7 @@ final class ShardMigrationCommitter {
     private void awaitCommit(long position) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + COMMIT_TIMEOUT_NANOS;
         synchronized (commitSignal) {
-            while (position > node.synced()) {
+            while (position > node.syncedPosition()) {
                 if (node.role() != ReplicationRole.PRIMARY || System.nanoTime() - deadline > 0) {
                     throw new IOException(
                             "the members of group " + node.groups().ownGroup() + " did not commit the change");

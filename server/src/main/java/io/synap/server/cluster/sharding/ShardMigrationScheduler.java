@@ -88,7 +88,7 @@ final class ShardMigrationScheduler {
             clearAttempt(started);
             throw new IOException("group " + node.groups().ownGroup() + " does not have shard " + shard);
         }
-        return out -> out.writeLong(placement.moves());
+        return out -> out.writeLong(placement.epoch());
     }
 
     private synchronized void clearAttempt(@Nullable Attempt ended) {

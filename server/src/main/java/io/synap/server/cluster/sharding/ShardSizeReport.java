@@ -93,7 +93,7 @@ public record ShardSizeReport(
             pinned[0] = ColocationRules.pinnedShards(node);
         });
         boolean isUnused = IntStream.range(0, HashSlots.SHARDS)
-                .allMatch(index -> node.engine().shard(index).placement().moves() == 0);
+                .allMatch(index -> node.engine().shard(index).placement().epoch() == 0);
         DiskHistoryFileStore store = Objects.requireNonNull(node.history().store(), "a member has persistence");
         List<Long> diskBytes = IntStream.range(0, HashSlots.SHARDS)
                 .mapToObj(index -> MigrationFileSender.historyFilesOf(

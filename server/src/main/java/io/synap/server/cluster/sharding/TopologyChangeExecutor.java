@@ -24,17 +24,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Adds and removes shard groups. The leader of group 1 coordinates each change; the leader of a joining group handles
- * {@link #JOIN}. Sets of shards are bit masks, in which -1L means all 64 shards. Thread-safe; changes are serialized.
+ * {@link #JOIN_RPC}. Sets of shards are bit masks, in which -1L means all 64 shards. Thread-safe; changes are serialized.
  */
 final class TopologyChangeExecutor {
 
     /** The RPC that asks group 1 to add a group. */
-    static final String ADD = "add group";
+    static final String ADD_GROUP_RPC = "add group";
 
-    static final String REMOVE = "remove group";
+    static final String REMOVE_GROUP_RPC = "remove group";
 
     /** The RPC from group 1 to the group being added. It is the only RPC that a group accepts from another cluster. */
-    static final String JOIN = "join";
+    static final String JOIN_RPC = "join";
 
     private static final Logger LOG = LoggerFactory.getLogger(TopologyChangeExecutor.class);
     private static final int PROPAGATION_POLLS_MAX = 10;
@@ -77,10 +77,10 @@ final class TopologyChangeExecutor {
     }
 
     /** Adds an empty cluster as a shard group, and responds with its group number. Idempotent. */
-    Body add(DataInputStream in) throws IOException, InterruptedException {
+    Body handleAddGroup(DataInputStream in) throws IOException, InterruptedException {
         List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
         // Generate the cluster ID if there is none yet, and record the current members of group 1.
-        ClusterTopology topology = change(current -> new ClusterTopology(
+        ClusterTopology topology = updateTopology(current -> new ClusterTopology(
                         current.clusterId().isEmpty() ? UUID.randomUUID().toString() : current.clusterId(),
                         current.self(),
                         current.lastGroupNumber(),
@@ -91,27 +91,27 @@ final class TopologyChangeExecutor {
                 clientFactory.raftClient(), 0, () -> members, () -> topology, ShardLeaderClientFactory.TIMEOUT)) {
             // The first request is a dry run, so that a failed check does not consume a group number. It returns 0, or
             // the number of a group that has already joined.
-            int existingNumber = client.call(JOIN, joinRequest(topology)).readInt();
+            int existingNumber = client.call(JOIN_RPC, joinRequest(topology)).readInt();
             int number = existingNumber != 0 ? existingNumber : assignNumberAndJoin(client);
-            var _ = change(current -> current.with(number, members));
+            var _ = updateTopology(current -> current.with(number, members));
             LOG.info("the cluster has a group {}: {}", number, ClusterTopology.encode(members));
             return out -> out.writeInt(number);
         }
     }
 
     private int assignNumberAndJoin(ShardLeaderClient client) throws IOException, InterruptedException {
-        ClusterTopology topology = change(current -> new ClusterTopology(
+        ClusterTopology topology = updateTopology(current -> new ClusterTopology(
                 current.clusterId(), current.self(), current.lastGroupNumber() + 1, current.members()));
         ClusterTopology joinerTopology = new ClusterTopology(
                 topology.clusterId(), topology.lastGroupNumber(), topology.lastGroupNumber(), topology.members());
-        return client.call(JOIN, joinRequest(joinerTopology)).readInt();
+        return client.call(JOIN_RPC, joinRequest(joinerTopology)).readInt();
     }
 
     /**
-     * Handles {@link #JOIN}: releases all shards, adopts the offered topology, and responds with this group's number.
+     * Handles {@link #JOIN_RPC}: releases all shards, adopts the offered topology, and responds with this group's number.
      * If the offered topology is group 1's own, the request is a dry run, and the response is 0.
      */
-    Body join(DataInputStream in) throws IOException, InterruptedException {
+    Body handleJoin(DataInputStream in) throws IOException, InterruptedException {
         ClusterTopology offered = ClusterTopology.parse(in.readUTF());
         topologyLock.lockInterruptibly();
         try {
@@ -126,7 +126,7 @@ final class TopologyChangeExecutor {
             }
             boolean isDryRun = offered.self() == ShardGroupTopology.FIRST;
             committer.commit(-1L, operations -> {
-                ensureEmpty();
+                requireNoUserData();
                 for (int shard = 0; shard < HashSlots.SHARDS && !isDryRun; shard++) {
                     operations.execute(
                             shard,
@@ -146,9 +146,9 @@ final class TopologyChangeExecutor {
     }
 
     /** Refuses to join if any shard has data. All shards must be locked. */
-    private void ensureEmpty() throws RpcRefusedException {
+    private void requireNoUserData() throws RpcRefusedException {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            if (hasData(node, node.engine().shard(index))) {
+            if (hasUserData(node, node.engine().shard(index))) {
                 throw new RpcRefusedException(
                         "these servers have data, which would be lost; start them with empty folders");
             }
@@ -159,7 +159,7 @@ final class TopologyChangeExecutor {
      * Whether a shard, which must be locked, has user data. The audit log does not count, because every server with
      * accounts has one.
      */
-    static boolean hasData(DataNode node, Shard shard) {
+    static boolean hasUserData(DataNode node, Shard shard) {
         long count = shard.keyCount() + shard.queues().count() + shard.topics().topicCount();
         for (StreamRoom room : shard.streams().roomIndex().all()) {
             count += node.isReservedRoom(Bytes.of(room.name())) ? 0 : 1;
@@ -168,7 +168,7 @@ final class TopologyChangeExecutor {
     }
 
     /** Removes a group from the topology if the other groups own all shards. The removed group need not be running. */
-    Body remove(DataInputStream in) throws IOException, InterruptedException {
+    Body handleRemoveGroup(DataInputStream in) throws IOException, InterruptedException {
         nameLock.lockInterruptibly();
         try {
             return removeFromTopology(in.readInt());
@@ -185,13 +185,13 @@ final class TopologyChangeExecutor {
                             ? "the first group cannot be removed"
                             : "there is no group " + removedGroup);
         }
-        ensureOthersOwnAllShards(removedGroup, /* awaitPropagation= */ false);
-        var _ = change(current -> current.without(removedGroup));
+        checkOthersOwnAllShards(removedGroup, /* awaitPropagation= */ false);
+        var _ = updateTopology(current -> current.without(removedGroup));
         try {
             // Check again: a migration to the group may have started before all other groups learned of its removal.
-            ensureOthersOwnAllShards(removedGroup, /* awaitPropagation= */ true);
+            checkOthersOwnAllShards(removedGroup, /* awaitPropagation= */ true);
         } catch (IOException e) {
-            var _ = change(current -> current.with(
+            var _ = updateTopology(current -> current.with(
                     removedGroup, Objects.requireNonNull(topology.members().get(removedGroup))));
             throw e;
         }
@@ -204,7 +204,7 @@ final class TopologyChangeExecutor {
      *
      * @param awaitPropagation whether to wait first until each remaining group has removed the group from its topology
      */
-    private void ensureOthersOwnAllShards(int removedGroup, boolean awaitPropagation)
+    private void checkOthersOwnAllShards(int removedGroup, boolean awaitPropagation)
             throws IOException, InterruptedException {
         long ownedShards = 0;
         for (int group :
@@ -233,7 +233,7 @@ final class TopologyChangeExecutor {
     }
 
     /** Changes the topology, and returns it. */
-    ClusterTopology change(UnaryOperator<ClusterTopology> change) throws IOException, InterruptedException {
+    ClusterTopology updateTopology(UnaryOperator<ClusterTopology> change) throws IOException, InterruptedException {
         topologyLock.lockInterruptibly();
         try {
             ClusterTopology current = clientFactory.topology();

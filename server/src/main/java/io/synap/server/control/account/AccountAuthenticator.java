@@ -96,7 +96,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         this.guest = newIdentity(new Client("", "", TokenIssuers.GUEST, 0), this::guestPermissions);
         synchronized (this) {
             // The lock makes a concurrent change wait until all records are loaded.
-            store.onChange(this::reload);
+            store.onChange(this::reloadRecord);
             this.directory = new AccountDirectory(store.all());
         }
     }
@@ -149,7 +149,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     }
 
     /** Reloads a changed record. */
-    private void reload(String recordName) {
+    private void reloadRecord(String recordName) {
         if (!AccountDirectory.isAccount(recordName) && !recordName.equals(AccountDirectory.AUTH_REQUIRED_RECORD)) {
             return;
         }
@@ -224,9 +224,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private ClientIdentity verifyBearer(String credential, String address, AuditLog failureLog) {
         try {
-            ClientIdentity client = resolveCredential(credential, address);
-            if (client.isValid()) {
-                return client;
+            ClientIdentity identity = resolveCredential(credential, address);
+            if (identity.isValid()) {
+                return identity;
             }
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key or token is no longer valid");
         } catch (SynapException e) {
@@ -294,7 +294,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             EffectivePermissions permissions = claims.issuer().equals(TokenIssuers.GUEST)
                     ? guestPermissions(snapshot)
                     : issuers.permissionsOf(claims.issuer(), snapshot, clock.millis());
-            return permissions == null || isSession ? permissions : tokenPermissions.within(permissions);
+            return permissions == null || isSession ? permissions : tokenPermissions.intersectedWith(permissions);
         });
     }
 
@@ -312,21 +312,21 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     }
 
     private CompletionStage<ClientIdentity> verifyPasswordAsync(
-            String user, String password, String address, AuditLog failures) {
+            String user, String password, String address, AuditLog failureLog) {
         return passwordVerifier.run(address, () -> {
             // Check the cache again, so that of many queued logins with the same password only the first computes the
             // hash.
             ClientIdentity cached = cachedLogin(user, password, address);
-            return cached == null ? verifyPassword(user, password, address, failures) : cached;
+            return cached == null ? verifyPassword(user, password, address, failureLog) : cached;
         });
     }
 
     /** Checks a password that does not belong to a user against a hash. The check is queued with the logins. */
-    public CompletionStage<Boolean> matches(String hash, String password, String address) {
+    public CompletionStage<Boolean> matchesPasswordHash(String hash, String password, String address) {
         return passwordVerifier.run(address, () -> PasswordHash.matches(hash, password));
     }
 
-    private ClientIdentity verifyPassword(String name, String password, String address, AuditLog failures) {
+    private ClientIdentity verifyPassword(String name, String password, String address, AuditLog failureLog) {
         User user = directory.user(name);
         if (user == null || !user.enabled() || user.password().isEmpty()) {
             // Hash anyway, so that the response time does not reveal whether the user exists.
@@ -335,7 +335,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             audit.record("login.succeeded", name, address, Map.of());
             return identityOfUser(user);
         }
-        failures.record(LOGIN_FAILED, name, address, Map.of());
+        failureLog.record(LOGIN_FAILED, name, address, Map.of());
         throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
     }
 
@@ -352,12 +352,12 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
      *
      * @throws SynapException NO_PERMISSION if the client is not a user; INVALID_ARGUMENT if the TTL is out of range
      */
-    public String newSession(ClientIdentity user, String address, long ttlSeconds) {
-        String account = accountOf(user);
+    public String issueSessionToken(ClientIdentity user, String address, long ttlSeconds) {
+        String account = selfManagedAccountOf(user);
         if (account.isEmpty()) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "only users have sessions");
         }
-        return sign(user, address, account, List.of(), ttlSeconds);
+        return signAndAuditToken(user, address, account, List.of(), ttlSeconds);
     }
 
     /**
@@ -368,22 +368,22 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
      * @throws SynapException NO_PERMISSION if the issuer itself uses such a token, or if the subject is another user of
      *     this server and the issuer is not an administrator; INVALID_ARGUMENT
      */
-    public String newToken(
+    public String issueScopedToken(
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
         if (grants.isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a token needs grants");
         }
         if (directory.user(subject) != null
-                && !subject.equals(accountOf(issuer))
+                && !subject.equals(selfManagedAccountOf(issuer))
                 && !issuer.permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
             throw new SynapException(
                     ErrorCode.NO_PERMISSION,
                     "only administrators issue tokens in the name of another user of the server");
         }
-        return sign(issuer, address, subject, grants, ttlSeconds);
+        return signAndAuditToken(issuer, address, subject, grants, ttlSeconds);
     }
 
-    private String sign(
+    private String signAndAuditToken(
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
         String issuerId = issuer instanceof AccountIdentity accountIdentity
                 ? accountIdentity.client().issuer()
@@ -401,12 +401,12 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     }
 
     /** The lifetime of a token if the client does not choose one. */
-    public long tokenSeconds() {
+    public long defaultTokenTtlSeconds() {
         return jwtCodec.defaultTtlSeconds();
     }
 
     /** The user whose password and keys the client may manage itself; empty if there is none. */
-    public static String accountOf(ClientIdentity client) {
+    public static String selfManagedAccountOf(ClientIdentity client) {
         return client instanceof AccountIdentity accountIdentity
                 ? accountIdentity.client().account()
                 : "";

@@ -23,7 +23,7 @@ record AccountCallContext(CommandCall call) {
 
     /** The user whose own password and keys the client may manage; empty if there is none. */
     String account() {
-        return AccountAuthenticator.accountOf(identity());
+        return AccountAuthenticator.selfManagedAccountOf(identity());
     }
 
     boolean isAdministrator() {

@@ -40,7 +40,7 @@ public final class AccountDescriptors {
     static final Field USERNAME = string("username", "The name of the user.");
     static final Field EXPIRES_IN_SECONDS = integer("expires_in_seconds", "The TTL in seconds.")
             .atLeast(1)
-            .canonically("expires_in_ms", Format.SECONDS, "The TTL in milliseconds; a multiple of 1000.");
+            .withCanonicalName("expires_in_ms", Format.SECONDS, "The TTL in milliseconds; a multiple of 1000.");
     private static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
     static final Field IS_ADMIN = flag("is_admin", "Whether the user may do everything.");
     static final Field ENABLED = flag("enabled", "Whether the user or API key can authenticate.");
@@ -63,7 +63,7 @@ public final class AccountDescriptors {
     // Response fields.
     private static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
     private static final Field EXPIRES_IN = integer("expires_in", "The TTL in seconds.")
-            .canonically("expires_in_ms", Format.SECONDS, "The TTL of the token.");
+            .withCanonicalName("expires_in_ms", Format.SECONDS, "The TTL of the token.");
 
     // Objects, and groups of fields.
     private static final FieldSchema GRANT = type("Grant", RESOURCE, optional(ACTION, ACTIONS));
@@ -81,11 +81,11 @@ public final class AccountDescriptors {
             ALLOWED_IPS,
             ENABLED,
             string("created_at", "The creation time of the key, in ISO 8601.")
-                    .canonically("created_ms", Format.ISO_8601, "The creation time of the key."),
+                    .withCanonicalName("created_ms", Format.ISO_8601, "The creation time of the key."),
             optional(
                     string("expires_at", "The expiry time of the key, in ISO 8601.")
                             .orNull()
-                            .canonically("expires_ms", Format.ISO_8601, "The expiry time of the key."),
+                            .withCanonicalName("expires_ms", Format.ISO_8601, "The expiry time of the key."),
                     string("key", "The secret. It is shown only once.")));
     private static final FieldSchema ROLE_INFO = type(
             "Role",
@@ -94,119 +94,119 @@ public final class AccountDescriptors {
             flag("built_in", "Whether the role belongs to the server, and cannot be changed."));
 
     // These routes have handlers of their own.
-    static final CommandRoute PASSWORD_ROUTE = route(CommandRoute.post("/auth/users/{username}/password"));
+    static final CommandRoute PASSWORD_ROUTE = inBothApis(CommandRoute.post("/auth/users/{username}/password"));
 
-    static final CommandRoute ENABLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/enable"))
-            .about("Enables a user.")
+    static final CommandRoute ENABLE_ROUTE = inBothApis(CommandRoute.post("/auth/users/{username}/enable"))
+            .withSummary("Enables a user.")
             .requestBody(FieldSchema.NONE);
 
-    static final CommandRoute DISABLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/disable"))
-            .about("Disables a user, also on open connections.")
+    static final CommandRoute DISABLE_ROUTE = inBothApis(CommandRoute.post("/auth/users/{username}/disable"))
+            .withSummary("Disables a user, also on open connections.")
             .requestBody(FieldSchema.NONE);
 
-    static final CommandRoute ADD_ROLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/roles"))
-            .about("Grants a role to a user.")
+    static final CommandRoute ADD_ROLE_ROUTE = inBothApis(CommandRoute.post("/auth/users/{username}/roles"))
+            .withSummary("Grants a role to a user.")
             .requestBody(ROLE);
 
-    static final CommandRoute REMOVE_ROLE_ROUTE = route(CommandRoute.delete("/auth/users/{username}/roles/{role}"))
-            .about("Revokes a role from a user.")
+    static final CommandRoute REMOVE_ROLE_ROUTE = inBothApis(CommandRoute.delete("/auth/users/{username}/roles/{role}"))
+            .withSummary("Revokes a role from a user.")
             .query(FieldSchema.NONE);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
     // Self-service commands, which need no administrator permission.
-    static final CommandSpec AUTH_LOGIN = command(
+    static final CommandSpec AUTH_LOGIN = leaderCommand(
                     Permission.READ, "auth.login", "Checks a password and returns a token for the user.")
             .takes(USERNAME, PASSWORD, optional(EXPIRES_IN_SECONDS))
             .returns(SUCCESS_RESPONSE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
             .withoutLogin()
             .with(CommandTrait.SIGN_IN)
-            .at(route(CommandRoute.post("/auth/login")));
-    static final CommandSpec AUTH_ME = command(
+            .route(inBothApis(CommandRoute.post("/auth/login")));
+    static final CommandSpec AUTH_ME = leaderCommand(
                     Permission.READ, "auth.me", "Returns who the client is and what it may do.")
             .returns(USER_INFO)
             .with(CommandTrait.SIGN_IN)
-            .at(route(CommandRoute.get("/auth/me")));
+            .route(inBothApis(CommandRoute.get("/auth/me")));
     static final CommandSpec CHANGE_PASSWORD = writeCommand(
                     Permission.READ, "auth.password", "Changes a password. For your own, the current one is needed.")
             .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
             .returns(SUCCESS_RESPONSE)
-            .retried(RetrySafety.NEVER)
-            .at(PASSWORD_ROUTE);
-    static final CommandSpec AUTH_TOKEN = command(
+            .withRetrySafety(RetrySafety.NEVER)
+            .route(PASSWORD_ROUTE);
+    static final CommandSpec AUTH_TOKEN = leaderCommand(
                     Permission.READ, "auth.token", "Returns a token for a user of an application.")
             .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
             .returns(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
-            .at(route(CommandRoute.post("/auth/tokens")));
+            .route(inBothApis(CommandRoute.post("/auth/tokens")));
     static final CommandSpec APIKEY_CREATE = writeCommand(
                     Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
             .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
             .returns(SUCCESS_RESPONSE, field("key", API_KEY, "The API key with its secret."))
-            .retried(RetrySafety.NEVER)
-            .at(route(CommandRoute.post("/auth/keys")));
-    static final CommandSpec APIKEY_LIST = command(
+            .withRetrySafety(RetrySafety.NEVER)
+            .route(inBothApis(CommandRoute.post("/auth/keys")));
+    static final CommandSpec APIKEY_LIST = leaderCommand(
                     Permission.READ, "apikey.list", "Lists the client's API keys; for administrators, all.")
             .returns(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
-            .at(route(CommandRoute.get("/auth/keys").listing("keys")));
+            .route(inBothApis(CommandRoute.get("/auth/keys").paginating("keys")));
     static final CommandSpec APIKEY_REMOVE = writeCommand(Permission.READ, "apikey.remove", "Removes an API key.")
             .takes(ID)
             .returns(SUCCESS_RESPONSE)
-            .retried(RetrySafety.NEVER)
-            .at(route(CommandRoute.delete("/auth/keys/{id}")));
+            .withRetrySafety(RetrySafety.NEVER)
+            .route(inBothApis(CommandRoute.delete("/auth/keys/{id}")));
     static final CommandSpec USER_CREATE = writeCommand(Permission.ADMIN, "user.create", "Creates a user.")
             .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
             .returns(SUCCESS_RESPONSE)
-            .at(route(CommandRoute.post("/auth/users")));
-    static final CommandSpec USER_LIST = command(Permission.ADMIN, "user.list", "Lists all users.")
+            .route(inBothApis(CommandRoute.post("/auth/users")));
+    static final CommandSpec USER_LIST = leaderCommand(Permission.ADMIN, "user.list", "Lists all users.")
             .returns(SUCCESS, array("users", USER_INFO, "The users."))
-            .at(route(CommandRoute.get("/auth/users").listing("users")));
-    static final CommandSpec USER_GET = command(Permission.ADMIN, "user.get", "Returns a user.")
+            .route(inBothApis(CommandRoute.get("/auth/users").paginating("users")));
+    static final CommandSpec USER_GET = leaderCommand(Permission.ADMIN, "user.get", "Returns a user.")
             .takes(USERNAME)
             .returns(USER_INFO)
-            .at(route(CommandRoute.get("/auth/users/{username}")));
+            .route(inBothApis(CommandRoute.get("/auth/users/{username}")));
     static final CommandSpec USER_CHANGE = writeCommand(
                     Permission.ADMIN, "user.change", "Changes the permissions of a user, or enables or disables it.")
             .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
             .returns(SUCCESS_RESPONSE)
             .pathVariables(ROLE)
-            .at(route(CommandRoute.patch("/auth/users/{username}")))
-            .at(ENABLE_ROUTE)
-            .at(DISABLE_ROUTE)
-            .at(ADD_ROLE_ROUTE)
-            .at(REMOVE_ROLE_ROUTE);
+            .route(inBothApis(CommandRoute.patch("/auth/users/{username}")))
+            .route(ENABLE_ROUTE)
+            .route(DISABLE_ROUTE)
+            .route(ADD_ROLE_ROUTE)
+            .route(REMOVE_ROLE_ROUTE);
     static final CommandSpec USER_REMOVE = writeCommand(
                     Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
             .takes(USERNAME)
             .returns(SUCCESS_RESPONSE)
-            .at(route(CommandRoute.delete("/auth/users/{username}")));
-    static final CommandSpec ROLE_LIST = command(Permission.ADMIN, "role.list", "Lists all roles.")
+            .route(inBothApis(CommandRoute.delete("/auth/users/{username}")));
+    static final CommandSpec ROLE_LIST = leaderCommand(Permission.ADMIN, "role.list", "Lists all roles.")
             .returns(SUCCESS, array("roles", ROLE_INFO, "The roles."))
-            .at(route(CommandRoute.get("/auth/roles").listing("roles")));
+            .route(inBothApis(CommandRoute.get("/auth/roles").paginating("roles")));
     static final CommandSpec ROLE_SET = writeCommand(Permission.ADMIN, "role.set", "Creates or replaces a role.")
             .takes(NAME, optional(PERMISSIONS))
             .returns(SUCCESS_RESPONSE)
-            .at(route(CommandRoute.put("/auth/roles/{name}")));
+            .route(inBothApis(CommandRoute.put("/auth/roles/{name}")));
     static final CommandSpec ROLE_REMOVE = writeCommand(
                     Permission.ADMIN, "role.remove", "Removes a role that no user has.")
             .takes(NAME)
             .returns(SUCCESS_RESPONSE)
-            .at(route(CommandRoute.delete("/auth/roles/{name}")));
+            .route(inBothApis(CommandRoute.delete("/auth/roles/{name}")));
 
     private AccountDescriptors() {}
 
     /** Account routes use the format of the hivellm/synap-compatible API, and also belong to the canonical API. */
-    private static CommandRoute route(CommandRoute route) {
+    private static CommandRoute inBothApis(CommandRoute route) {
         return route.inDialect(ApiDialect.SHORT).withPrefixAlias();
     }
 
     /** Declares a command that executes on the Raft leader, and registers it in {@link #ALL}. */
-    private static CommandSpec command(Permission permission, String name, String summary) {
-        return ALL.other(permission, name, summary).with(CommandTrait.ON_LEADER);
+    private static CommandSpec leaderCommand(Permission permission, String name, String summary) {
+        return ALL.declare(permission, name, summary).with(CommandTrait.ON_LEADER);
     }
 
     /** Declares a command that changes accounts. Only the admin commands count as expensive for rate limiting. */
     private static CommandSpec writeCommand(Permission permission, String name, String summary) {
-        return command(permission, name, summary)
+        return leaderCommand(permission, name, summary)
                 .with(CommandTrait.CHANGES_ACCOUNTS)
                 .flagged(RedisCommandFlag.WRITE)
                 .rateLimitedAs(permission == Permission.ADMIN ? RateLimitClass.EXPENSIVE : RateLimitClass.GENERAL);

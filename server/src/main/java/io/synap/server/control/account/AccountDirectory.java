@@ -225,7 +225,7 @@ public final class AccountDirectory {
         EffectivePermissions ownerPermissions = permissionsOf(owner);
         return key.grants().isEmpty()
                 ? ownerPermissions
-                : EffectivePermissions.of(key.grants(), owner.name()).within(ownerPermissions);
+                : EffectivePermissions.of(key.grants(), owner.name()).intersectedWith(ownerPermissions);
     }
 
     /** Whether any user is an administrator, and can therefore restore the permissions of others. */

@@ -48,7 +48,7 @@ public final class AccountWriter {
     private static final int KEY_ID_CHARS = 12;
 
     /** Passed as the account owner to {@link Author#requireOwnerOrAdmin} so that only administrators pass the check. */
-    private static final String NO_OWNER = "";
+    private static final String ADMIN_ONLY = "";
 
     /** The client that changes an account. The user and the address go to the audit log. */
     public record Author(String user, String address, ClientIdentity client) {
@@ -61,7 +61,7 @@ public final class AccountWriter {
             if (!client.isValid()) {
                 throw client.refusal();
             }
-            boolean isOwner = !owner.isEmpty() && owner.equals(AccountAuthenticator.accountOf(client));
+            boolean isOwner = !owner.isEmpty() && owner.equals(AccountAuthenticator.selfManagedAccountOf(client));
             if (!isOwner && !client.permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
                 throw new SynapException(
                         ErrorCode.NO_PERMISSION, "only an administrator may do that, or the user itself after a login");
@@ -72,10 +72,10 @@ public final class AccountWriter {
     /**
      * The parameters of a new {@link ApiKey}.
      *
-     * @param seconds its lifetime; 0 if it does not expire
+     * @param ttlSeconds its lifetime; 0 if it does not expire
      */
     public record NewKey(
-            String name, String user, List<PermissionGrant> grants, List<CidrRange> networks, long seconds) {}
+            String name, String user, List<PermissionGrant> grants, List<CidrRange> networks, long ttlSeconds) {}
 
     /** A key with its secret, which is not stored. */
     public record CreatedKey(ApiKey key, String secret) {}
@@ -107,7 +107,7 @@ public final class AccountWriter {
     public CompletionStage<User> createUser(
             Author author, String name, String password, List<String> roles, List<PermissionGrant> grants) {
         return hashPassword(password)
-                .thenCompose(hash -> enqueueAuthorized(author, NO_OWNER, () -> {
+                .thenCompose(hash -> enqueueAuthorized(author, ADMIN_ONLY, () -> {
                     checkUserName(name);
                     if (authenticator.directory().user(name) != null) {
                         throw new SynapException(ErrorCode.ACCOUNT_EXISTS, "the user '" + name + "' exists");
@@ -126,7 +126,7 @@ public final class AccountWriter {
      */
     public CompletionStage<User> putUser(Author author, String name, String password, UnaryOperator<User> change) {
         return hashPassword(password)
-                .thenCompose(hash -> enqueueAuthorized(author, NO_OWNER, () -> {
+                .thenCompose(hash -> enqueueAuthorized(author, ADMIN_ONLY, () -> {
                     User existing = authenticator.directory().user(name);
                     if (existing == null) {
                         checkUserName(name);
@@ -142,7 +142,7 @@ public final class AccountWriter {
     }
 
     /** Fails with WRONG_CREDENTIALS if this is not the password of a user. */
-    public CompletionStage<Void> requirePassword(String name, String password) {
+    public CompletionStage<Void> verifyPassword(String name, String password) {
         User user = requireUser(name);
         return authenticator.passwordVerifier().run(() -> {
             if (user.password().isEmpty() || !authenticator.passwordVerifier().verify(user, password)) {
@@ -179,7 +179,8 @@ public final class AccountWriter {
     }
 
     /** Replaces a user's password after verifying the current one; fails with WRONG_CREDENTIALS on a mismatch. */
-    public CompletionStage<User> setPassword(Author author, String name, String currentPassword, String password) {
+    public CompletionStage<User> verifyAndSetPassword(
+            Author author, String name, String currentPassword, String password) {
         return authenticator
                 .login(name, currentPassword, author.address())
                 .thenCompose(login -> setPasswordAs(login, author, name, password));
@@ -210,7 +211,7 @@ public final class AccountWriter {
 
     private CompletionStage<User> changeUser(Author author, String event, String name, UnaryOperator<User> change) {
         return enqueueAuthorized(
-                author, NO_OWNER, () -> writeUserAndAudit(author, event, change.apply(requireUser(name))));
+                author, ADMIN_ONLY, () -> writeUserAndAudit(author, event, change.apply(requireUser(name))));
     }
 
     private User requireUser(String name) {
@@ -224,16 +225,16 @@ public final class AccountWriter {
 
     /** Removes a user with all keys that belong to it. */
     public CompletionStage<Void> removeUser(Author author, String name) {
-        return enqueueAuthorized(author, NO_OWNER, () -> {
+        return enqueueAuthorized(author, ADMIN_ONLY, () -> {
             User user = requireUser(name);
-            ensureAdministratorRemains(AccountDirectory.recordName(user), null);
+            checkAdministratorRemains(AccountDirectory.recordName(user), null);
             CompletionStage<Void> removed = CompletableFuture.completedStage(null);
             for (ApiKey key : authenticator.directory().keys()) {
                 if (key.user().equals(name)) {
-                    removed = removed.thenCompose(_ -> remove(AccountDirectory.recordName(key)));
+                    removed = removed.thenCompose(_ -> deleteRecord(AccountDirectory.recordName(key)));
                 }
             }
-            return removed.thenCompose(_ -> remove(AccountDirectory.recordName(user)))
+            return removed.thenCompose(_ -> deleteRecord(AccountDirectory.recordName(user)))
                     .thenRun(() -> writeAuditEvent(author, "user.removed", Map.of("name", name)));
         });
     }
@@ -252,14 +253,14 @@ public final class AccountWriter {
                 request.grants(),
                 request.networks(),
                 now,
-                request.seconds() == 0 ? 0 : now + TimeUnit.SECONDS.toMillis(request.seconds()));
+                request.ttlSeconds() == 0 ? 0 : now + TimeUnit.SECONDS.toMillis(request.ttlSeconds()));
         return enqueueAuthorized(author, key.user(), () -> {
             if (!key.user().isEmpty()) {
                 var _ = requireUser(key.user());
             } else if (key.grants().isEmpty()) {
                 throw JsonObjectReader.invalid("a key that belongs to no user needs permissions");
             }
-            return writeRecord(AccountDirectory.recordName(key), AccountJson.encode(key))
+            return checkAndWriteRecord(AccountDirectory.recordName(key), AccountJson.encode(key))
                     .thenApply(_ -> {
                         writeAuditEvent(
                                 author, "key.created", Map.of("id", key.id(), "name", key.name(), "owner", key.user()));
@@ -276,7 +277,7 @@ public final class AccountWriter {
                         ErrorCode.ACCOUNT_NOT_FOUND, "there is no key '" + JsonObjectReader.shorten(id) + "'");
             }
             author.requireOwnerOrAdmin(key.user());
-            return remove(AccountDirectory.recordName(key))
+            return deleteRecord(AccountDirectory.recordName(key))
                     .thenRun(() -> writeAuditEvent(author, "key.removed", Map.of("id", id, "name", key.name())));
         });
     }
@@ -288,8 +289,8 @@ public final class AccountWriter {
         UserRole role = new UserRole(name, grants);
         return enqueueAuthorized(
                 author,
-                NO_OWNER,
-                () -> writeRecord(AccountDirectory.recordName(role), AccountJson.encode(role))
+                ADMIN_ONLY,
+                () -> checkAndWriteRecord(AccountDirectory.recordName(role), AccountJson.encode(role))
                         .thenApply(_ -> {
                             writeAuditEvent(author, "role.changed", Map.of("name", name));
                             return role;
@@ -299,7 +300,7 @@ public final class AccountWriter {
     /** Removes a role that no user has. */
     public CompletionStage<Void> removeRole(Author author, String name) {
         checkNotBuiltIn(name);
-        return enqueueAuthorized(author, NO_OWNER, () -> {
+        return enqueueAuthorized(author, ADMIN_ONLY, () -> {
             UserRole role = authenticator.directory().role(name);
             if (role == null) {
                 throw new SynapException(
@@ -311,7 +312,7 @@ public final class AccountWriter {
                             "the user '" + user.name() + "' has the role '" + name + "'; change that first");
                 }
             }
-            return remove(AccountDirectory.recordName(role))
+            return deleteRecord(AccountDirectory.recordName(role))
                     .thenRun(() -> writeAuditEvent(author, "role.removed", Map.of("name", name)));
         });
     }
@@ -361,36 +362,36 @@ public final class AccountWriter {
                         + SpellingSuggester.suggest(role, roleNames));
             }
         }
-        return writeRecord(AccountDirectory.recordName(user), AccountJson.encode(user))
+        return checkAndWriteRecord(AccountDirectory.recordName(user), AccountJson.encode(user))
                 .thenApply(_ -> {
                     writeAuditEvent(author, event, Map.of("name", user.name()));
                     return user;
                 });
     }
 
-    private CompletionStage<Void> writeRecord(String recordName, String json) {
-        ensureAdministratorRemains(recordName, json);
-        return store(recordName, json);
+    private CompletionStage<Void> checkAndWriteRecord(String recordName, String json) {
+        checkAdministratorRemains(recordName, json);
+        return storeOrForward(recordName, json);
     }
 
-    private CompletionStage<Void> remove(String recordName) {
-        return store(recordName, null);
+    private CompletionStage<Void> deleteRecord(String recordName) {
+        return storeOrForward(recordName, null);
     }
 
     /**
      * Writes a record, or deletes it if {@code json} is null. Outside shard group 1, the write is forwarded to that
      * group first.
      */
-    private CompletionStage<Void> store(String recordName, @Nullable String json) {
+    private CompletionStage<Void> storeOrForward(String recordName, @Nullable String json) {
         ShardGroupAccountSync sync = accountSync;
-        return sync != null && sync.followsFirstGroup()
-                ? sync.write(recordName, json)
+        return sync != null && sync.isOutsideFirstGroup()
+                ? sync.writeThroughFirstGroup(recordName, json)
                 : authenticator
                         .store()
                         .write(recordName, authenticator.directory().version(recordName), json);
     }
 
-    void syncWith(ShardGroupAccountSync sync) {
+    void setAccountSync(ShardGroupAccountSync sync) {
         accountSync = sync;
     }
 
@@ -398,7 +399,7 @@ public final class AccountWriter {
      * Pulls the accounts from group 1 by queueing an empty change, because outside group 1 every change starts with a
      * pull.
      */
-    CompletionStage<Boolean> refresh() {
+    CompletionStage<Boolean> pullFromFirstGroup() {
         return enqueue(() -> CompletableFuture.completedStage(true));
     }
 
@@ -411,12 +412,12 @@ public final class AccountWriter {
             if (authenticator.directory().digest() != digest) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other requests change the accounts; retry later");
             }
-            return store(recordName, json);
+            return storeOrForward(recordName, json);
         });
     }
 
     /** Refuses a change after which nobody could administer the server. */
-    private void ensureAdministratorRemains(String recordName, @Nullable String json) {
+    private void checkAdministratorRemains(String recordName, @Nullable String json) {
         AccountDirectory current = authenticator.directory();
         Stored stored = json == null ? null : new Stored(current.version(recordName), json);
         AccountDirectory after = current.with(recordName, stored);
@@ -464,10 +465,10 @@ public final class AccountWriter {
     /** Runs a change. Outside group 1, it first pulls the accounts, and retries after a conflict. */
     private <T> CompletionStage<T> runWithRetry(Supplier<CompletionStage<T>> change, int attemptNumber) {
         ShardGroupAccountSync sync = accountSync;
-        if (sync == null || !sync.followsFirstGroup()) {
+        if (sync == null || !sync.isOutsideFirstGroup()) {
             return change.get();
         }
-        return sync.refresh().thenCompose(_ -> change.get()).exceptionallyCompose(failed -> {
+        return sync.pullFromFirstGroup().thenCompose(_ -> change.get()).exceptionallyCompose(failed -> {
             boolean isConflict =
                     failed.getCause() instanceof SynapException cause && cause.code() == ErrorCode.VERSION_MISMATCH;
             return isConflict && attemptNumber < ATTEMPTS_MAX

@@ -42,7 +42,7 @@ public final class ConnectionCommandDescriptors {
                     RedisCommandFlag.NO_AUTH)
             .takes(optional(AccountDescriptors.TOKEN, AccountDescriptors.USER, AccountDescriptors.AUTH_PASSWORD))
             .returns(SUCCESS, AccountDescriptors.USER)
-            .named()
+            .callableByName()
             .with(CommandTrait.SECRETS, CommandTrait.ON_MEMBER);
     public static final CommandSpec PING = connection("PING", -1, "Returns PONG, or its argument.", FAST);
     public static final CommandSpec ECHO = connection("ECHO", 2, "Returns its argument.", LOADING, STALE, FAST);
@@ -72,8 +72,8 @@ public final class ConnectionCommandDescriptors {
             .rateLimitedAs(RateLimitClass.FREE);
     public static final CommandSpec UNWATCH =
             connection("UNWATCH", 1, "Unwatches all keys.", NOSCRIPT, LOADING, STALE, FAST);
-    public static final CommandSpec WATCH = ALL.in(CommandFamily.KEY)
-            .other(Permission.READ, "key.watch_for_exec", "Lets EXEC fail if one of the keys changes.")
+    public static final CommandSpec WATCH = ALL.withFamily(CommandFamily.KEY)
+            .declare(Permission.READ, "key.watch_for_exec", "Lets EXEC fail if one of the keys changes.")
             .redisOnly("WATCH", -2, KeySpec.ALL, NOSCRIPT, FAST);
 
     private ConnectionCommandDescriptors() {}
@@ -84,7 +84,7 @@ public final class ConnectionCommandDescriptors {
     }
 
     private static CommandSpec connection(String name, int arity, String summary, RedisCommandFlag... flags) {
-        return ALL.other(Permission.READ, "connection." + name.toLowerCase(Locale.ROOT), summary)
+        return ALL.declare(Permission.READ, "connection." + name.toLowerCase(Locale.ROOT), summary)
                 .redisOnly(name, arity, KeySpec.NONE, flags);
     }
 }

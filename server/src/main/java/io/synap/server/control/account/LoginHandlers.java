@@ -28,7 +28,7 @@ final class LoginHandlers {
         long ttlSeconds = ttlSeconds(fields);
         String host = call.clientAddress();
         call.await(accounts.login(name, fields.text(AccountDescriptors.PASSWORD), host), client -> {
-            String token = accounts.newSession(client, host, ttlSeconds);
+            String token = accounts.issueSessionToken(client, host, ttlSeconds);
             Map<String, Object> response = token(token, ttlSeconds);
             response.put("message", "Login successful");
             response.put("user", UserHandlers.describe(accounts.directory(), name));
@@ -39,7 +39,7 @@ final class LoginHandlers {
     private long ttlSeconds(JsonObjectReader fields) {
         return fields.has(AccountDescriptors.EXPIRES_IN_SECONDS)
                 ? fields.integer(AccountDescriptors.EXPIRES_IN_SECONDS)
-                : accounts.tokenSeconds();
+                : accounts.defaultTokenTtlSeconds();
     }
 
     /** Builds the response that carries a token. */
@@ -90,14 +90,14 @@ final class LoginHandlers {
                 .await(
                         currentPassword == null
                                 ? accountWriter.setPassword(caller.author(), name, password)
-                                : accountWriter.setPassword(caller.author(), name, currentPassword, password),
+                                : accountWriter.verifyAndSetPassword(caller.author(), name, currentPassword, password),
                         user -> caller.respondWithMessage("Password changed successfully"));
     }
 
     private void newToken(CommandCall call) {
         JsonObjectReader fields = call.payload();
         long ttlSeconds = ttlSeconds(fields);
-        String token = accounts.newToken(
+        String token = accounts.issueScopedToken(
                 call.identity(),
                 call.clientAddress(),
                 fields.text(AccountDescriptors.USERNAME),

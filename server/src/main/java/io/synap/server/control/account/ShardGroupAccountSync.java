@@ -42,7 +42,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupAccountSync.class);
     private static final long POLL_INTERVAL_MILLIS = 250;
     private static final long RPC_TIMEOUT_MILLIS = 4_000;
-    private static final int RESPONSE_CHARS_MAX = 1 << 20;
+    private static final int BATCH_CHARS_TARGET = 1 << 20;
 
     private final AccountAuthenticator authenticator;
     private final boolean authEnabled;
@@ -65,11 +65,11 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     public static ShardGroupAccountSync start(
             AccountAuthenticator authenticator, boolean authEnabled, ShardGroupRpcClient rpcClient) {
         ShardGroupAccountSync sync = new ShardGroupAccountSync(authenticator, authEnabled, rpcClient);
-        rpcClient.on(COMPARE_RPC, sync::handleCompare);
-        rpcClient.on(READ_RPC, sync::handleRead);
-        rpcClient.on(WRITE_RPC, sync::handleWrite);
-        authenticator.writer().syncWith(sync);
-        var _ = rpcClient.run(sync::runSyncLoop);
+        rpcClient.registerHandler(COMPARE_RPC, sync::handleCompare);
+        rpcClient.registerHandler(READ_RPC, sync::handleRead);
+        rpcClient.registerHandler(WRITE_RPC, sync::handleWrite);
+        authenticator.writer().setAccountSync(sync);
+        var _ = rpcClient.tryRunInBackground(sync::runSyncLoop);
         return sync;
     }
 
@@ -124,14 +124,14 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
             String json = entry.getValue().json();
             if (AccountDirectory.isAccount(entry.getKey())
                     && !obsoleteHashes.remove(AccountDirectory.hash(entry.getKey(), json))
-                    && chars < RESPONSE_CHARS_MAX) {
+                    && chars < BATCH_CHARS_TARGET) {
                 missing.put(entry.getKey(), json);
                 chars += entry.getKey().length() + json.length();
             }
         }
         // A full batch may have omitted records. Wait for the Raft commit before responding, so that no uncommitted
         // record is copied.
-        boolean complete = chars < RESPONSE_CHARS_MAX;
+        boolean complete = chars < BATCH_CHARS_TARGET;
         rpcClient.awaitCommitted();
         return out -> {
             ShardGroupRpcCodec.write(out, missing);
@@ -174,7 +174,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     }
 
     /** Whether this server is outside group 1, and therefore has only a copy of the accounts. */
-    boolean followsFirstGroup() {
+    boolean isOutsideFirstGroup() {
         return node.groups().ownGroup() != ShardGroupTopology.FIRST;
     }
 
@@ -184,10 +184,11 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         ShardGroupHints.PollSchedule schedule = rpcClient.hints().schedule(ShardGroupTopology.FIRST);
         while (true) {
             Thread.sleep(POLL_INTERVAL_MILLIS);
+            // This blocks until a poll is due. A poll that is not marked complete is repeated.
             schedule.begin();
-            if (followsFirstGroup() && node.role() == io.synap.server.core.node.ReplicationRole.PRIMARY) {
+            if (isOutsideFirstGroup() && node.role() == io.synap.server.core.node.ReplicationRole.PRIMARY) {
                 try {
-                    GlobalStateSync.await(authenticator.writer().refresh());
+                    GlobalStateSync.await(authenticator.writer().pullFromFirstGroup());
                     schedule.complete();
                     wasInSync = true;
                 } catch (IOException | RuntimeException e) {
@@ -201,7 +202,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     }
 
     /** Pulls the accounts from group 1. The caller ensures that no account change runs concurrently. */
-    CompletionStage<Void> refresh() {
+    CompletionStage<Void> pullFromFirstGroup() {
         return runAsync(() -> {
             DataInputStream response = callFirstGroup(COMPARE_RPC, out -> {
                 out.writeUTF(SecretHashes.fingerprint(authenticator.jwtCodec().secret()));
@@ -233,11 +234,11 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         Set<Long> obsoleteHashes = readHashes(response);
         // Apply removals last: a group that briefly had no accounts could admit unauthenticated clients.
         for (Map.Entry<String, String> entry : missing.entrySet()) {
-            store(entry.getKey(), entry.getValue());
+            storeLocally(entry.getKey(), entry.getValue());
         }
         for (Map.Entry<String, Long> entry : localHashes.entrySet()) {
             if (complete && obsoleteHashes.contains(entry.getValue()) && !missing.containsKey(entry.getKey())) {
-                store(entry.getKey(), null);
+                storeLocally(entry.getKey(), null);
             }
         }
         return complete;
@@ -247,7 +248,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
      * Writes or removes a record in group 1, and then locally. Fails with VERSION_MISMATCH if group 1's accounts differ
      * from the local copy.
      */
-    CompletionStage<Void> write(String recordName, @Nullable String json) {
+    CompletionStage<Void> writeThroughFirstGroup(String recordName, @Nullable String json) {
         return runAsync(() -> {
             try {
                 var _ = rpcClient.call(ShardGroupTopology.FIRST, WRITE_RPC, out -> {
@@ -260,13 +261,13 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
                         ErrorCode.LEADER_LOST,
                         "group 1 has not answered, and may have made the change: " + e.getMessage());
             }
-            store(recordName, json);
+            storeLocally(recordName, json);
         });
     }
 
     private void storeAuthRequired(boolean authRequired) throws IOException, InterruptedException {
         if (authRequired != authenticator.directory().requiresAuth()) {
-            store(AccountDirectory.AUTH_REQUIRED_RECORD, authRequired ? "{}" : null);
+            storeLocally(AccountDirectory.AUTH_REQUIRED_RECORD, authRequired ? "{}" : null);
         }
     }
 
@@ -274,7 +275,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
      * Writes a record to this group's copy regardless of its version, or deletes it if {@code json} is null. Blocks
      * until done.
      */
-    private void store(String recordName, @Nullable String json) throws IOException, InterruptedException {
+    private void storeLocally(String recordName, @Nullable String json) throws IOException, InterruptedException {
         GlobalStateSync.await(authenticator.store().write(recordName, SystemRecordService.ANY_VERSION, json));
     }
 
@@ -288,7 +289,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     private CompletionStage<Void> runAsync(BlockingTask task) {
         CompletableFuture<Void> result = new CompletableFuture<>();
-        boolean isSubmitted = rpcClient.run(() -> {
+        boolean isSubmitted = rpcClient.tryRunInBackground(() -> {
             try {
                 task.run();
                 result.complete(null);

@@ -46,7 +46,7 @@ public final class SystemRecordAccountStore implements AccountStore {
     public CompletionStage<Void> write(String name, long version, @Nullable String json) {
         try {
             int level = json == null ? 1 : AccountJson.requiredFeatureLevel(json);
-            node.featureLevel().use(level, node.leadership() != null);
+            node.featureLevel().use(level, node.leaderTracker() != null);
             ensureGroupsSupportLevel(name, level);
         } catch (SynapException e) {
             return CompletableFuture.failedStage(e);
@@ -63,7 +63,7 @@ public final class SystemRecordAccountStore implements AccountStore {
      */
     private void ensureGroupsSupportLevel(String name, int level) {
         ShardGroupTopology topology = node.groups();
-        if (topology.ownGroup() != ShardGroupTopology.FIRST || topology.othersAllow(level)) {
+        if (topology.ownGroup() != ShardGroupTopology.FIRST || topology.otherGroupsSupportLevel(level)) {
             return;
         }
         Stored existing = find(name);

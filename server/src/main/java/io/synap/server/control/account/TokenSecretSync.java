@@ -70,7 +70,7 @@ public final class TokenSecretSync {
 
     /** Returns the leader whose replacement triggers another fetch, or null if this server keeps its own secret. */
     private @Nullable Server watchedLeader() {
-        Server ownLeader = Objects.requireNonNull(node.leadership()).otherLeader();
+        Server ownLeader = Objects.requireNonNull(node.leaderTracker()).otherLeader();
         if (sync.isFirstGroup()) {
             return generatedSecretFile.isPresent() ? ownLeader : null;
         }

@@ -29,20 +29,20 @@ import io.synap.protocol.command.Spelling.Format;
 public final class ClusterDescriptors {
     // Arguments.
     static final Field NODE = string("node", "The name of the member.");
-    static final Field TO =
+    static final Field SUCCESSOR =
             string("to", "The voter that becomes leader. If it is set, node defaults to the current leader.");
     static final Field GROUP = integer("group", "The number of a shard group.");
     static final Field NODES =
             string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
-    static final Field LOST =
+    static final Field LOST_GROUPS =
             array("lost", JsonType.INTEGER, "The numbers of other shard groups that are permanently lost.");
-    static final Field DOWN = array(
+    static final Field DOWN_GROUPS = array(
             "down",
             JsonType.INTEGER,
             "Temporarily unavailable groups. A restored group stops waiting for them, and takes over no shard.");
     static final Field DISCARD =
             flag("discard", "Only remove the group's copies of shards that others have taken over.");
-    static final Field WITHOUT = array("without", JsonType.INTEGER, "The groups to drain of all shards.");
+    static final Field GROUPS_TO_DRAIN = array("without", JsonType.INTEGER, "The groups to drain of all shards.");
     static final Field DRY_RUN = flag("dry_run", "Return the plan, and migrate nothing.");
     static final Field ADDRESS = string("address", "The host and the port for replication.");
     static final Field REPLACE = flag("replace", "Discard data that the primary does not have.");
@@ -57,7 +57,7 @@ public final class ClusterDescriptors {
     private static final Field STAGE = string("stage", "The state of the replication connection.")
             .oneOf("connecting", "copying", "streaming", "away");
     private static final Field SILENT_SECONDS =
-            number("silent_seconds", "The time since the last message.").canonically("silent_ms", Format.SECONDS);
+            number("silent_seconds", "The time since the last message.").withCanonicalName("silent_ms", Format.SECONDS);
 
     // Objects, and groups of fields.
     private static final FieldSchema MEMBER = type(
@@ -76,7 +76,7 @@ public final class ClusterDescriptors {
                             "other_limits",
                             JsonType.STRING,
                             "The member's configured limits that differ from the leader's.")));
-    private static final FieldSchema NODE_GROUP = type(
+    private static final FieldSchema SHARD_GROUP = type(
             "NodeGroup",
             GROUP,
             LEADER,
@@ -119,7 +119,7 @@ public final class ClusterDescriptors {
             integer("pending_bytes", "The data memory of these shards."),
             integer("pending_disk_bytes", "The size of the history files of these shards."),
             string("waits_for", "Why the rebalance is stalled; empty if it is not."),
-            WITHOUT,
+            GROUPS_TO_DRAIN,
             array("obstacles", JsonType.STRING, "Why the groups cannot become more even."),
             array("groups", GROUP_SHARE, "The groups before and after the last plan."),
             array("moves", SHARD_MOVE, "The migrations, in their order."));
@@ -137,7 +137,7 @@ public final class ClusterDescriptors {
             "Lag",
             OPERATIONS,
             integer("bytes", "The size of these operations."),
-            number("seconds", "The age of the oldest of them.").canonically("age_ms", Format.SECONDS));
+            number("seconds", "The age of the oldest of them.").withCanonicalName("age_ms", Format.SECONDS));
     private static final FieldSchema REPLICA_LAG = type(
             "ReplicaLag",
             field("applied", LAG, "The lag in operations that the replica has not applied."),
@@ -155,7 +155,7 @@ public final class ClusterDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
-    static final CommandSpec CLUSTER_STATUS = ALL.other(
+    static final CommandSpec CLUSTER_STATUS = ALL.declare(
                     Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
             .takes(optional(GROUP.about("The number of a shard group; by default that of the member that answers.")))
             .returns(
@@ -166,54 +166,54 @@ public final class ClusterDescriptors {
                     integer("feature_level", "The level of the data format that all members understand."),
                     array("members", MEMBER, "The members of this shard group."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(CommandRoute.get("/api/v1/cluster"));
+            .route(CommandRoute.get("/api/v1/cluster"));
     static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Transfers leadership to another member.")
-            .takes(optional(NODE, TO))
+            .takes(optional(NODE, SUCCESSOR))
             .returns(CHANGED)
-            .at(CommandRoute.post("/api/v1/cluster/drain"));
+            .route(CommandRoute.post("/api/v1/cluster/drain"));
     static final CommandSpec CLUSTER_REMOVE = ALL.admin("cluster.remove", "Removes a member from the cluster.")
             .takes(NODE)
             .returns(CHANGED)
-            .at(CommandRoute.post("/api/v1/cluster/remove"));
-    static final CommandSpec CLUSTER_GROUPS = ALL.other(
+            .route(CommandRoute.post("/api/v1/cluster/remove"));
+    static final CommandSpec CLUSTER_GROUPS = ALL.declare(
                     Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
-            .returns(array("groups", NODE_GROUP, "The shard groups."))
+            .returns(array("groups", SHARD_GROUP, "The shard groups."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(CommandRoute.get("/api/v1/cluster/groups"));
+            .route(CommandRoute.get("/api/v1/cluster/groups"));
     static final CommandSpec CLUSTER_ADD_GROUP = ALL.admin(
                     "cluster.add_group", "Adds an empty cluster as a shard group.")
             .takes(NODES)
             .returns(GROUP)
-            .at(CommandRoute.post("/api/v1/cluster/add-group"));
+            .route(CommandRoute.post("/api/v1/cluster/add-group"));
     static final CommandSpec CLUSTER_REMOVE_GROUP = ALL.admin(
                     "cluster.remove_group", "Removes a group without shards from the cluster.")
             .takes(GROUP)
             .returns(CHANGED)
-            .at(CommandRoute.post("/api/v1/cluster/remove-group"));
+            .route(CommandRoute.post("/api/v1/cluster/remove-group"));
     static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Migrates a shard to another shard group.")
             .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
             .returns(CHANGED)
-            .at(CommandRoute.post("/api/v1/cluster/move"));
+            .route(CommandRoute.post("/api/v1/cluster/move"));
     static final CommandSpec CLUSTER_REBALANCE = ALL.admin(
                     "cluster.rebalance", "Starts to rebalance the shard groups by data size, and returns the plan.")
-            .takes(optional(WITHOUT, DRY_RUN))
+            .takes(optional(GROUPS_TO_DRAIN, DRY_RUN))
             .returns(REBALANCE)
-            .at(CommandRoute.post("/api/v1/cluster/rebalance"));
-    static final CommandSpec CLUSTER_REBALANCE_STATUS = ALL.other(
+            .route(CommandRoute.post("/api/v1/cluster/rebalance"));
+    static final CommandSpec CLUSTER_REBALANCE_STATUS = ALL.declare(
                     Permission.READ, "cluster.rebalance_status", "Returns the running or the last rebalance.")
             .returns(REBALANCE)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(CommandRoute.get("/api/v1/cluster/rebalance"));
+            .route(CommandRoute.get("/api/v1/cluster/rebalance"));
     static final CommandSpec CLUSTER_REBALANCE_CANCEL = ALL.admin(
                     "cluster.rebalance_cancel", "Cancels the running rebalance after its current migration.")
             .returns(REBALANCE)
-            .at(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
+            .route(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
                     "cluster.take_over", "Assigns unowned shards to a group, without their data.")
-            .takes(GROUP, optional(LOST, DOWN, DISCARD))
+            .takes(GROUP, optional(LOST_GROUPS, DOWN_GROUPS, DISCARD))
             .returns(integer("shards", "The number of shards that were taken over or discarded."))
-            .at(CommandRoute.post("/api/v1/cluster/take-over"));
-    static final CommandSpec REPLICATION_INFO = ALL.other(
+            .route(CommandRoute.post("/api/v1/cluster/take-over"));
+    static final CommandSpec REPLICATION_INFO = ALL.declare(
                     Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
             .returns(
                     ROLE,
@@ -223,15 +223,15 @@ public final class ClusterDescriptors {
                     optional(field("primary", PRIMARY, "The primary of a replica.")),
                     array("replicas", REPLICA, "The replicas of this server."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(CommandRoute.get("/api/v1/replication"));
+            .route(CommandRoute.get("/api/v1/replication"));
     static final CommandSpec REPLICATION_FOLLOW = ALL.admin(
                     "replication.follow", "Makes the server a replica of another one.")
             .takes(ADDRESS, optional(REPLACE))
             .returns(ROLE, CHANGED)
-            .at(CommandRoute.post("/api/v1/replication/follow"));
+            .route(CommandRoute.post("/api/v1/replication/follow"));
     static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Promotes the server to primary.")
             .returns(ROLE, CHANGED)
-            .at(CommandRoute.post("/api/v1/replication/promote"));
+            .route(CommandRoute.post("/api/v1/replication/promote"));
 
     private ClusterDescriptors() {}
 }

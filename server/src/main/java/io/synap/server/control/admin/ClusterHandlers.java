@@ -29,12 +29,12 @@ final class ClusterHandlers {
 
     void register(CommandRegistry registry) {
         registry.add(ClusterDescriptors.CLUSTER_STATUS, this::status)
-                .add(ClusterDescriptors.CLUSTER_DRAIN, this::drain)
-                .add(ClusterDescriptors.CLUSTER_REMOVE, this::remove)
-                .add(ClusterDescriptors.CLUSTER_GROUPS, this::groups)
+                .add(ClusterDescriptors.CLUSTER_DRAIN, this::drainLeadership)
+                .add(ClusterDescriptors.CLUSTER_REMOVE, this::removeMember)
+                .add(ClusterDescriptors.CLUSTER_GROUPS, this::listGroups)
                 .add(ClusterDescriptors.CLUSTER_ADD_GROUP, this::addGroup)
                 .add(ClusterDescriptors.CLUSTER_REMOVE_GROUP, this::removeGroup)
-                .add(ClusterDescriptors.CLUSTER_MOVE, this::move)
+                .add(ClusterDescriptors.CLUSTER_MOVE, this::migrateShard)
                 .add(ClusterDescriptors.CLUSTER_REBALANCE, this::rebalance)
                 .add(
                         ClusterDescriptors.CLUSTER_REBALANCE_STATUS,
@@ -51,25 +51,25 @@ final class ClusterHandlers {
         long requestedGroup = call.arguments().integer(ClusterDescriptors.GROUP, cluster.groupNumber());
         // Clamp instead of casting, so that an out-of-range group number stays invalid.
         int group = Math.clamp(requestedGroup, -1, Integer.MAX_VALUE);
-        call.await(cluster.status(group), status -> writeStatus(call.out(), cluster.self(), group, status));
+        call.await(cluster.fetchOverview(group), status -> writeStatus(call.out(), cluster.self(), group, status));
     }
 
     /** Transfers the leadership. */
-    private void drain(CommandCall call) {
+    private void drainLeadership(CommandCall call) {
         String member = call.payload().textOrNull(ClusterDescriptors.NODE);
-        String successor = call.payload().textOrNull(ClusterDescriptors.TO);
-        respondChanged(call, admin.cluster().drain(member, successor, call.clientId()));
+        String successor = call.payload().textOrNull(ClusterDescriptors.SUCCESSOR);
+        respondChanged(call, admin.cluster().drainLeadership(member, successor, call.clientId()));
     }
 
     /** Removes a member. */
-    private void remove(CommandCall call) {
+    private void removeMember(CommandCall call) {
         String member = call.payload().text(ClusterDescriptors.NODE);
-        respondChanged(call, admin.cluster().remove(member, call.clientId()));
+        respondChanged(call, admin.cluster().removeMember(member, call.clientId()));
     }
 
     /** Lists the shard groups with their shards. */
-    private void groups(CommandCall call) {
-        call.await(admin.cluster().groups(), groups -> {
+    private void listGroups(CommandCall call) {
+        call.await(admin.cluster().fetchGroupOverviews(), groups -> {
             call.out().beginObject().name("groups").beginArray();
             groups.forEach(group -> writeGroup(call.out(), group));
             call.out().endArray().endObject();
@@ -84,20 +84,20 @@ final class ClusterHandlers {
     }
 
     private void removeGroup(CommandCall call) {
-        int group = intArgument(call, "group");
+        int group = clampedIntArgument(call, "group");
         respondChanged(call, admin.cluster().removeGroup(group));
     }
 
     /** Migrates a shard, and responds when the migration is complete. */
-    private void move(CommandCall call) {
-        int shard = intArgument(call, "shard");
-        int group = intArgument(call, "group");
-        respondChanged(call, admin.cluster().move(shard, group));
+    private void migrateShard(CommandCall call) {
+        int shard = clampedIntArgument(call, "shard");
+        int group = clampedIntArgument(call, "group");
+        respondChanged(call, admin.cluster().migrateShard(shard, group));
     }
 
     private void takeOver(CommandCall call) {
         call.await(
-                startTakeOver(call),
+                startGroupLossRecovery(call),
                 count -> call.out().beginObject().name("shards").number(count).endObject());
     }
 
@@ -106,29 +106,30 @@ final class ClusterHandlers {
      * the group takes over unowned shards without their data. With {@code discard} it drops its copies of shards that
      * others have taken over; with {@code down} it stops waiting for the listed groups.
      */
-    private CompletionStage<Integer> startTakeOver(CommandCall call) {
-        int group = intArgument(call, "group");
-        List<Integer> lostGroups = groupNumbers(call, ClusterDescriptors.LOST);
-        List<Integer> unavailableGroups = groupNumbers(call, ClusterDescriptors.DOWN);
+    private CompletionStage<Integer> startGroupLossRecovery(CommandCall call) {
+        int group = clampedIntArgument(call, "group");
+        List<Integer> lostGroups = groupNumbers(call, ClusterDescriptors.LOST_GROUPS);
+        List<Integer> unavailableGroups = groupNumbers(call, ClusterDescriptors.DOWN_GROUPS);
         if (!lostGroups.isEmpty() && !unavailableGroups.isEmpty()) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "lost and down exclude each other; list all unreachable groups in down until the groups that are only down are back");
+                    "lost and down exclude each other; list all unreachable groups in down until the groups that are"
+                            + " only down are back");
         }
         if (call.payload().flag(ClusterDescriptors.DISCARD.name())) {
             if (!lostGroups.isEmpty() || !unavailableGroups.isEmpty()) {
                 throw new SynapException(ErrorCode.INVALID_ARGUMENT, "discard and a list of groups exclude each other");
             }
-            return admin.cluster().discard(group);
+            return admin.cluster().discardSupersededShards(group);
         }
         if (!unavailableGroups.isEmpty()) {
-            return admin.cluster().stopWaiting(group, unavailableGroups);
+            return admin.cluster().stopWaitingForGroups(group, unavailableGroups);
         }
-        return admin.cluster().takeOver(group, lostGroups);
+        return admin.cluster().takeOverOrphanedShards(group, lostGroups);
     }
 
     private void rebalance(CommandCall call) {
-        List<Integer> groupsToDrain = groupNumbers(call, ClusterDescriptors.WITHOUT);
+        List<Integer> groupsToDrain = groupNumbers(call, ClusterDescriptors.GROUPS_TO_DRAIN);
         boolean isDryRun = call.payload().flag(ClusterDescriptors.DRY_RUN.name());
         respondWithRebalance(call, admin.cluster().rebalance(groupsToDrain, isDryRun));
     }
@@ -153,7 +154,7 @@ final class ClusterHandlers {
      * Reads a shard or group number. Clamping keeps an out-of-range value invalid, whereas a cast could wrap it to a
      * valid number.
      */
-    private static int intArgument(CommandCall call, String field) {
+    private static int clampedIntArgument(CommandCall call, String field) {
         return Math.clamp(call.payload().integer(field), -1, Integer.MAX_VALUE);
     }
 
@@ -166,6 +167,7 @@ final class ClusterHandlers {
         out.endArray();
         writeShards(out.name("shards"), group.shards());
         if (status != null) {
+            // The key "leaving" lists the shards that are migrating to another group.
             writeShards(out.name("leaving"), status.leaving());
             out.name("keys").number(status.keys());
             out.name("used_bytes").number(status.usedBytes());
@@ -203,7 +205,7 @@ final class ClusterHandlers {
             out.name("address").text(progress.member().address());
             out.name("role").text(progress.role().name().toLowerCase(Locale.ROOT));
             out.name("answers").flag(progress.reachable());
-            // A negative lag means that it is unknown.
+            // The key "behind" is the lag in Raft log entries. A negative lag is unknown, and is omitted.
             if (progress.lag() >= 0) {
                 out.name("behind").number(progress.lag());
             }
@@ -215,7 +217,7 @@ final class ClusterHandlers {
                 // leader's.
                 out.name("understands").number(capabilities.levelMax());
                 out.name("other_limits").beginArray();
-                overview.differences(progress.member().name()).forEach(out::text);
+                overview.limitsDifferingFromLeader(progress.member().name()).forEach(out::text);
                 out.endArray();
             }
             MemberStatus response = overview.responses().get(progress.member().name());

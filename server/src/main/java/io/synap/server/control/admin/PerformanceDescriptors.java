@@ -85,13 +85,13 @@ public final class PerformanceDescriptors {
             string("summary", "The finding as a sentence."));
     static final Field FINDINGS =
             array("findings", PERFORMANCE_FINDING, "The threshold violations, the most severe first.");
-    private static final FieldSchema CAPACITY = FieldSchema.of(
+    private static final FieldSchema MEMORY_AND_DISK_USAGE = FieldSchema.of(
             number(
                     "memory_percent",
                     "The resident memory of the process as a percentage of the machine's or container's."),
             number("data_percent", "The stored data as a percentage of its limit."),
             number("disk_percent", "The used part of the file system that holds the data."));
-    private static final FieldSchema LOAD = FieldSchema.of(
+    private static final FieldSchema REQUEST_STATISTICS = FieldSchema.of(
             string("status", "One of ok, warning, error and critical."),
             TIME_MS,
             integer("window_ms", "The length of the window that the statistics cover."),
@@ -117,12 +117,12 @@ public final class PerformanceDescriptors {
             REQUESTS_PER_SECOND,
             CPU_PERCENT,
             EVENT_LOOP_PERCENT,
-            CAPACITY,
+            MEMORY_AND_DISK_USAGE,
             ERROR_RATE_PERCENT);
-    static final FieldSchema SUMMARY =
-            LOAD.and(CPU_PERCENT, EVENT_LOOP_PERCENT, optional(CAPACITY), ERROR_RATE_PERCENT);
+    static final FieldSchema SUMMARY = REQUEST_STATISTICS.and(
+            CPU_PERCENT, EVENT_LOOP_PERCENT, optional(MEMORY_AND_DISK_USAGE), ERROR_RATE_PERCENT);
     private static final FieldSchema OVERVIEW = FieldSchema.of(
-            LOAD,
+            REQUEST_STATISTICS,
             RESOURCES,
             FINDINGS,
             array("operations", PERFORMANCE_OPERATION, "The operations that have run in the window."),
@@ -150,33 +150,33 @@ public final class PerformanceDescriptors {
     static final CommandSpec GET = readCommand(
                     "get", "Returns the use of resources, the durations of operations, and what is over its threshold.")
             .returns(OVERVIEW)
-            .at(CommandRoute.get("/performance").withPrefixAlias());
+            .route(CommandRoute.get("/performance").withPrefixAlias());
     static final CommandSpec REPORT = readCommand(
                     "report", "Returns a report on the performance of the server, as JSON or HTML.")
-            .unnamed()
-            .at(REPORT_ROUTE);
+            .notCallableByName()
+            .route(REPORT_ROUTE);
     static final CommandSpec LIST_BASELINES = readCommand("list_baselines", "Lists the baselines of operations.")
             .returns(BASELINES)
-            .at(CommandRoute.get("/api/v1/performance/baselines").listing("baselines"));
+            .route(CommandRoute.get("/api/v1/performance/baselines").paginating("baselines"));
     static final CommandSpec SET_BASELINE = baselineWriteCommand(
                     "set_baseline", "Sets the baseline mean duration of an operation.")
             .takes(OPERATION, MEAN_MS)
             .returns(PERFORMANCE_BASELINE)
-            .at(CommandRoute.put("/api/v1/performance/baselines"));
+            .route(CommandRoute.put("/api/v1/performance/baselines"));
     static final CommandSpec CAPTURE_BASELINES = baselineWriteCommand(
                     "capture_baselines", "Makes the current mean durations the baselines.")
             .takes(optional(OPERATION))
             .returns(BASELINES)
-            .at(CommandRoute.post("/api/v1/performance/baselines/capture"));
+            .route(CommandRoute.post("/api/v1/performance/baselines/capture"));
     static final CommandSpec RESET_BASELINES = baselineWriteCommand(
                     "reset_baselines", "Removes baselines that were set or captured.")
             .takes(optional(OPERATION))
             .returns(integer("removed", "How many baselines were removed."))
-            .at(CommandRoute.delete("/api/v1/performance/baselines"));
+            .route(CommandRoute.delete("/api/v1/performance/baselines"));
     static final CommandSpec LIST_METRICS = readCommand("list_metrics", "Lists the custom metrics with their series.")
             .returns(METRICS)
             .with(CommandTrait.ON_LEADER)
-            .at(CommandRoute.get("/api/v1/performance/metrics").listing("metrics"));
+            .route(CommandRoute.get("/api/v1/performance/metrics").paginating("metrics"));
     static final CommandSpec RECORD_METRIC = command(
                     Permission.WRITE,
                     "record_metric",
@@ -184,13 +184,13 @@ public final class PerformanceDescriptors {
             .takes(METRIC_NAME, TYPE, optional(VALUE, VALUES, LABELS, HELP, BUCKETS))
             .returns(METRIC_NAME, SERIES_VALUE, optional(SAMPLE_COUNT))
             .with(CommandTrait.ON_LEADER)
-            .at(CommandRoute.post("/api/v1/performance/metrics/{name}"));
+            .route(CommandRoute.post("/api/v1/performance/metrics/{name}"));
     static final CommandSpec DELETE_METRIC = command(
                     Permission.ADMIN, "delete_metric", "Deletes a custom metric with all its series.")
             .takes(METRIC_NAME)
             .returns(flag("deleted", "Whether the metric existed."))
             .with(CommandTrait.ON_LEADER)
-            .at(CommandRoute.delete("/api/v1/performance/metrics/{name}"));
+            .route(CommandRoute.delete("/api/v1/performance/metrics/{name}"));
 
     private PerformanceDescriptors() {}
 
@@ -200,7 +200,7 @@ public final class PerformanceDescriptors {
     }
 
     private static CommandSpec command(Permission permission, String verb, String summary) {
-        return ALL.other(permission, "performance." + verb, summary).rateLimitedAs(RateLimitClass.GENERAL);
+        return ALL.declare(permission, "performance." + verb, summary).rateLimitedAs(RateLimitClass.GENERAL);
     }
 
     /** Declares a command that changes the stored baselines. */

@@ -33,7 +33,7 @@ public final class PerformanceHandlers {
                 .add(
                         PerformanceDescriptors.RESET_BASELINES,
                         call -> respond(call, monitor.resetBaselines(operation(call))))
-                .add(PerformanceDescriptors.LIST_METRICS, call -> respond(call, monitor.listCustom()))
+                .add(PerformanceDescriptors.LIST_METRICS, call -> respond(call, monitor.listCustomMetrics()))
                 .add(PerformanceDescriptors.RECORD_METRIC, this::record)
                 .add(PerformanceDescriptors.DELETE_METRIC, this::delete);
     }
@@ -52,14 +52,14 @@ public final class PerformanceHandlers {
                 call,
                 monitor.setBaseline(
                         fields.text(PerformanceDescriptors.OPERATION),
-                        number("mean_ms", fields.any(PerformanceDescriptors.MEAN_MS))));
+                        number("mean_ms", fields.requireNode(PerformanceDescriptors.MEAN_MS))));
     }
 
     private void record(CommandCall call) {
         JsonObjectReader fields = call.payload();
         String name = name(call);
         String type = fields.text(PerformanceDescriptors.TYPE);
-        HistogramSnapshot series = monitor.custom()
+        HistogramSnapshot series = monitor.customMetrics()
                 .record(new CustomMetrics.Change(
                         name,
                         type,
@@ -82,12 +82,12 @@ public final class PerformanceHandlers {
             if (fields.has(PerformanceDescriptors.VALUE)) {
                 throw JsonObjectReader.invalid("give value or values, not both");
             }
-            return numbers(fields, PerformanceDescriptors.VALUES.name(), CustomMetrics.VALUES_MAX);
+            return numbers(fields, PerformanceDescriptors.VALUES.name(), CustomMetrics.VALUE_COUNT_MAX);
         }
         return List.of(
                 type.equals(CustomMetrics.COUNTER) && !fields.has(PerformanceDescriptors.VALUE)
                         ? 1
-                        : number("value", fields.any(PerformanceDescriptors.VALUE)));
+                        : number("value", fields.requireNode(PerformanceDescriptors.VALUE)));
     }
 
     private static Map<String, String> labels(JsonObjectReader fields) {
@@ -114,13 +114,13 @@ public final class PerformanceHandlers {
     }
 
     private void delete(CommandCall call) {
-        boolean deleted = monitor.custom().delete(name(call));
+        boolean deleted = monitor.customMetrics().delete(name(call));
         call.out().beginObject().name("deleted").flag(deleted).endObject();
     }
 
     private static String name(CommandCall call) {
         NativeByteString name = new NativeByteString();
         call.name(0, name, PerformanceDescriptors.METRIC_NAME.name());
-        return BinaryNameEscaper.of(name.toArray());
+        return BinaryNameEscaper.escape(name.toArray());
     }
 }

@@ -76,7 +76,7 @@ public final class ServerAdminHandlers {
         call.name(0, name, ServerCommandDescriptors.NAME.name());
         call.await(
                 admin.changeSetting(
-                        BinaryNameEscaper.of(name.toArray()),
+                        BinaryNameEscaper.escape(name.toArray()),
                         call.payload().text(ServerCommandDescriptors.SETTING_VALUE)),
                 _ -> call.out().beginObject().name("success").flag(true).endObject());
     }

@@ -61,10 +61,10 @@ public final class ServerCommandDescriptors {
                     "duration_ms",
                     "How long to record, at most 300,000; 30,000 by default. The reply comes afterwards.")
             .atLeast(Profiler.DURATION_MILLIS_MIN);
-    public static final Field EVENT = string(
+    public static final Field PROFILE_EVENT = string(
                     "event", "What to sample: the CPU (default), only Java code, or allocations on the heap.")
             .oneOf("cpu", "java", "alloc");
-    public static final Field COLLAPSED = flag("collapsed", "Also return collapsed stacks.");
+    public static final Field COLLAPSED_STACKS = flag("collapsed", "Also return collapsed stacks.");
 
     // Response fields.
     private static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
@@ -73,7 +73,7 @@ public final class ServerCommandDescriptors {
     private static final Field REASON = string("reason", "Why the server is not ready, or what needs attention.");
 
     // Objects, and groups of fields.
-    private static final FieldSchema COMMAND = type(
+    private static final FieldSchema COMMAND_REQUEST = type(
             "Command",
             string(
                     "command",
@@ -118,9 +118,9 @@ public final class ServerCommandDescriptors {
     private static final FieldSchema SLOW_COMMAND = type(
             "SlowCommand",
             ID.about("The number of the entry."),
-            integer("timestamp", "The time of the command.").canonically("time_ms"),
+            integer("timestamp", "The time of the command.").withCanonicalName("time_ms"),
             integer("duration_micros", "The execution time in microseconds.")
-                    .canonically("duration_ms", Format.MICROSECONDS, "The execution time."),
+                    .withCanonicalName("duration_ms", Format.MICROSECONDS, "The execution time."),
             array("arguments", STRING, "The command and its arguments."),
             ADDR,
             NAME.about("The name of the client."));
@@ -131,10 +131,10 @@ public final class ServerCommandDescriptors {
             ADDR,
             optional(string("user", "The user or the key that has logged in.")),
             integer("age", "The seconds since it connected.")
-                    .canonically("age_ms", Format.SECONDS, "The time since it connected, in whole seconds."),
+                    .withCanonicalName("age_ms", Format.SECONDS, "The time since it connected, in whole seconds."),
             optional(
                     integer("idle", "The seconds since its last request.")
-                            .canonically(
+                            .withCanonicalName(
                                     "idle_ms", Format.SECONDS, "The time since its last request, in whole seconds."),
                     integer("requests", "The number of requests on the connection."),
                     flag("events", "Whether it receives server-sent events."),
@@ -149,12 +149,12 @@ public final class ServerCommandDescriptors {
     // These routes have handlers of their own.
     public static final CommandRoute SNAPSHOT_ROUTE = CommandRoute.post("/snapshot")
             .withPrefixAlias()
-            .about("Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
+            .withSummary("Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
             .returns(OPERATION_RESULT);
 
     public static final CommandRoute HEALTH_ROUTE = CommandRoute.get("/health")
             .withPrefixAlias()
-            .about("Whether the server is healthy, with its version.")
+            .withSummary("Whether the server is healthy, with its version.")
             .returns(
                     STATUS,
                     string("service", "Always synap."),
@@ -165,39 +165,40 @@ public final class ServerCommandDescriptors {
 
     public static final CommandRoute LIVE_ROUTE = CommandRoute.get("/health/live")
             .withPrefixAlias()
-            .about("Whether the process is running.")
+            .withSummary("Whether the process is running.")
             .returns(STATUS);
 
     public static final CommandRoute READY_ROUTE = CommandRoute.get("/health/ready")
             .withPrefixAlias()
-            .about("Whether requests can be served: 200, or 503 with the reason. A full disk is reported too, at 200.")
+            .withSummary(
+                    "Whether requests can be served: 200, or 503 with the reason. A full disk is reported too, at 200.")
             .returns(STATUS, optional(REASON));
 
     public static final CommandRoute LOKI_READY_ROUTE = CommandRoute.get("/ready")
-            .about("The same as /health/ready, at the path where clients of Loki ask.")
+            .withSummary("The same as /health/ready, at the path where clients of Loki ask.")
             .returns(STATUS, optional(REASON));
 
     public static final CommandRoute THRESHOLDS_ROUTE = CommandRoute.get("/health/metrics")
             .withPrefixAlias()
-            .about("Whether a performance threshold is exceeded, with details for clients that may read metrics.")
+            .withSummary("Whether a performance threshold is exceeded, with details for clients that may read metrics.")
             .returns(STATUS, optional(PerformanceDescriptors.RESOURCES, PerformanceDescriptors.FINDINGS));
 
     public static final CommandRoute METRICS_ROUTE = CommandRoute.get("/metrics")
             .withPrefixAlias()
             .produces("text/plain")
-            .about("Metrics in Prometheus' text format.");
+            .withSummary("Metrics in Prometheus' text format.");
 
     public static final CommandRoute SUMMARY_ROUTE = CommandRoute.get("/metrics/summary")
             .withPrefixAlias()
-            .about("The main statistics of the performance monitor.")
+            .withSummary("The main statistics of the performance monitor.")
             .returns(
                     STATUS,
                     PerformanceDescriptors.SUMMARY,
                     integer("finding_count", "How many resources and operations are over their thresholds."));
 
     public static final CommandRoute COMMAND_ROUTE = CommandRoute.post("/api/v1/command")
-            .about("Execute any command by name.")
-            .requestBody(ofValue(COMMAND, "The command and its arguments."))
+            .withSummary("Execute any command by name.")
+            .requestBody(ofValue(COMMAND_REQUEST, "The command and its arguments."))
             .returns(
                     SUCCESS,
                     REQUEST_ID,
@@ -209,7 +210,7 @@ public final class ServerCommandDescriptors {
                             integer("replicas", "How many replicas have the write, if replicas was asked for.")));
 
     public static final CommandRoute PROFILE_ROUTE = CommandRoute.post("/api/v1/profile")
-            .query(optional(DURATION_MS, EVENT, COLLAPSED))
+            .query(optional(DURATION_MS, PROFILE_EVENT, COLLAPSED_STACKS))
             .returns(
                     string("sampler", "How the samples were taken.").oneOf("cpu_time", "execution", "allocation"),
                     string("unit", "The unit of the weights.").oneOf("microseconds", "samples", "bytes"),
@@ -227,8 +228,9 @@ public final class ServerCommandDescriptors {
 
     public static final CommandRoute BACKUP_ROUTE = CommandRoute.post("/backups")
             .withPrefixAlias()
-            .about("Back up into the folder backups of the data directory; answered when it is verified, or 202 with"
-                    + " Prefer: respond-async.")
+            .withSummary(
+                    "Back up into the folder backups of the data directory; answered when it is verified, or 202 with"
+                            + " Prefer: respond-async.")
             .query(NAME)
             .returns(OPERATION_RESULT);
 
@@ -298,7 +300,7 @@ public final class ServerCommandDescriptors {
             .with(CommandTrait.WAITS);
     public static final CommandSpec SAVE = redisAdminCommand("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
             .with(CommandTrait.RESPONDS_ASYNC)
-            .at(SNAPSHOT_ROUTE);
+            .route(SNAPSHOT_ROUTE);
     public static final CommandSpec BGSAVE =
             redisAdminCommand("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT);
     public static final CommandSpec BGREWRITEAOF =
@@ -308,63 +310,63 @@ public final class ServerCommandDescriptors {
     public static final CommandSpec SHUTDOWN =
             redisAdminCommand("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE);
     // Commands that the Redis protocol lacks, or offers only as subcommands.
-    static final CommandSpec SERVER_INFO = ALL.other(Permission.READ, "info", "Returns information about the server.")
+    static final CommandSpec SERVER_INFO = ALL.declare(Permission.READ, "info", "Returns information about the server.")
             .takes(optional(SECTION))
             .returns(ofValue(mapOf(JsonType.ANY), "Statistics by their names, as in INFO of the Redis protocol."))
-            .at(CommandRoute.get("/info")
+            .route(CommandRoute.get("/info")
                     .withPrefixAlias()
-                    .about("Information about the server, or one section of it."));
-    static final CommandSpec COMMAND_LIST = ALL.other(
+                    .withSummary("Information about the server, or one section of it."));
+    static final CommandSpec COMMAND_LIST = ALL.declare(
                     Permission.READ, "command.list", "Lists the names of all commands.")
             .returns(array("commands", STRING, "The names of the commands."), COUNT);
     static final CommandSpec CONFIG_SHOW = ALL.admin("config.show", "Lists the effective settings.")
             .returns(SETTINGS, COUNT)
-            .at(CommandRoute.get("/config")
+            .route(CommandRoute.get("/config")
                     .withPrefixAlias()
-                    .about("The effective settings, and where they come from."));
+                    .withSummary("The effective settings, and where they come from."));
     static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reloads the configuration file.")
             .returns(SETTINGS, COUNT)
-            .at(CommandRoute.post("/config/reload")
+            .route(CommandRoute.post("/config/reload")
                     .withPrefixAlias()
-                    .about("Read the configuration file again. The response lists what has changed;"
+                    .withSummary("Read the configuration file again. The response lists what has changed;"
                             + " applied is false for settings that need a restart."));
     static final CommandSpec CONFIG_SET = ALL.admin(
                     "config.set", "Changes a live setting of this server, or a replicated one of its cluster.")
             .takes(NAME, SETTING_VALUE)
             .returns(SUCCESS)
-            .at(CommandRoute.put("/api/v1/config/{name}"));
+            .route(CommandRoute.put("/api/v1/config/{name}"));
     static final CommandSpec SLOWLOG_LIST = ALL.admin(
                     "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
             .returns(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
-            .at(CommandRoute.get("/api/v1/slowlog").listing("entries", ListOrder.ID_DESCENDING));
+            .route(CommandRoute.get("/api/v1/slowlog").paginating("entries", ListOrder.ID_DESCENDING));
     static final CommandSpec SLOWLOG_RESET = ALL.admin("slowlog.reset", "Empties the slow log.")
             .returns(SUCCESS)
-            .at(CommandRoute.delete("/api/v1/slowlog"));
+            .route(CommandRoute.delete("/api/v1/slowlog"));
     static final CommandSpec CLIENT_LIST = ALL.admin("client.list", "Lists the connections of all transports.")
             .returns(array("clients", CLIENT, "The connections."), COUNT)
-            .at(CommandRoute.get("/clients")
-                    .listing("clients", ListOrder.ID_ASCENDING)
+            .route(CommandRoute.get("/clients")
+                    .paginating("clients", ListOrder.ID_ASCENDING)
                     .withPrefixAlias());
     static final CommandSpec CLIENT_KILL = ALL.admin("client.kill", "Closes a connection.")
             .takes(ID)
             .returns(flag("disconnected", "Whether the connection was closed."))
-            .at(CommandRoute.delete("/clients/{id}")
+            .route(CommandRoute.delete("/clients/{id}")
                     .withPrefixAlias()
-                    .about("Disconnect the client of any transport that has this id in the list."));
+                    .withSummary("Disconnect the client of any transport that has this id in the list."));
     static final CommandSpec HEALTH = httpOnlyCommand(
                     Permission.READ, "server.health", "Returns whether the server is healthy.")
             .rateLimitedAs(RateLimitClass.FREE)
             .withoutLogin()
-            .at(HEALTH_ROUTE)
-            .at(LIVE_ROUTE)
-            .at(READY_ROUTE)
-            .at(LOKI_READY_ROUTE)
-            .at(THRESHOLDS_ROUTE);
+            .route(HEALTH_ROUTE)
+            .route(LIVE_ROUTE)
+            .route(READY_ROUTE)
+            .route(LOKI_READY_ROUTE)
+            .route(THRESHOLDS_ROUTE);
     static final CommandSpec METRICS = httpOnlyCommand(Permission.READ, "server.metrics", "Returns metrics.")
             .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(METRICS_ROUTE)
-            .at(SUMMARY_ROUTE);
+            .route(METRICS_ROUTE)
+            .route(SUMMARY_ROUTE);
     static final CommandSpec PAGE = httpOnlyCommand(
                     Permission.READ, "server.page", "Returns a web page, or one of its files.")
             .withoutLogin()
@@ -380,18 +382,18 @@ public final class ServerCommandDescriptors {
             .rateLimitedAs(RateLimitClass.FREE)
             .withoutLogin()
             .with(CommandTrait.ON_LEADER)
-            .at(COMMAND_ROUTE);
+            .route(COMMAND_ROUTE);
     static final CommandSpec MCP = httpOnlyCommand(
                     Permission.READ, "server.mcp", "Handles a request of the Model Context Protocol.")
             .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.ON_LEADER, CommandTrait.WAITS);
     static final CommandSpec PROFILE = httpOnlyCommand(
                     Permission.ADMIN, "server.profile", "Records where the server spends its time, as a flame graph.")
-            .at(PROFILE_ROUTE);
+            .route(PROFILE_ROUTE);
     static final CommandSpec BACKUP = httpOnlyCommand(Permission.ADMIN, "server.backup", "Takes a backup.")
             .flagged(READONLY)
             .with(CommandTrait.RESPONDS_ASYNC)
-            .at(BACKUP_ROUTE);
+            .route(BACKUP_ROUTE);
 
     private ServerCommandDescriptors() {}
 
@@ -401,7 +403,7 @@ public final class ServerCommandDescriptors {
      */
     private static CommandSpec redisCommand(
             Permission permission, String name, int arity, String summary, RedisCommandFlag... flags) {
-        return ALL.other(permission, "server." + name.toLowerCase(Locale.ROOT), summary)
+        return ALL.declare(permission, "server." + name.toLowerCase(Locale.ROOT), summary)
                 .redisOnly(name, arity, KeySpec.NONE, flags);
     }
 
@@ -413,6 +415,6 @@ public final class ServerCommandDescriptors {
 
     /** Declares a command that is available only as an HTTP route. */
     private static CommandSpec httpOnlyCommand(Permission permission, String name, String summary) {
-        return ALL.other(permission, name, summary).unnamed();
+        return ALL.declare(permission, name, summary).notCallableByName();
     }
 }

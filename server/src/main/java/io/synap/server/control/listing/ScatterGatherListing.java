@@ -101,7 +101,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
 
     /** Registers this group's RPC handler. */
     public void registerRpcHandler(ShardGroupRpcClient rpcClient) {
-        rpcClient.onShards(kind, this::handleRpc);
+        rpcClient.registerShardHandler(kind, this::handleRpc);
     }
 
     /** Responds with the first names after the cursor in the requested shards (a bit mask), and their descriptions. */
@@ -112,7 +112,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         NavigableSet<Bytes> smallestNames = new TreeSet<>(BY_NAME);
         for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
             try {
-                Shard shard = access.openAt(Long.numberOfTrailingZeros(remainingShards));
+                Shard shard = access.openShardOrPlaceholder(Long.numberOfTrailingZeros(remainingShards));
                 smallestNames.addAll(names.after(shard, after.length == 0 ? null : after, limit));
             } finally {
                 access.close();

@@ -66,7 +66,7 @@ public final class AccessControl {
         }
 
         /** Whether the command was routed to this node for local execution, although the node is not the leader. */
-        default boolean runsOnMember() {
+        default boolean runsOnNonLeader() {
             return false;
         }
 
@@ -187,12 +187,12 @@ public final class AccessControl {
         if (command.isForEveryone()) {
             return;
         }
-        for (Permission permission : command.needs()) {
+        for (Permission permission : command.requiredPermissions()) {
             if (command.has(CommandTrait.ON_ALL_NAMES) && !permissions.allowsAll(domain, permission)) {
-                throw EffectivePermissions.missingGrant(domain, permission, "*");
+                throw EffectivePermissions.missingGrantError(domain, permission, "*");
             }
             if (!permissions.allowsAny(domain, permission)) {
-                throw EffectivePermissions.missingGrant(domain, permission, "");
+                throw EffectivePermissions.missingGrantError(domain, permission, "");
             }
         }
     }

@@ -20,7 +20,7 @@ public final class CutOffAdminCheck {
 
     /** Why this client may not use its admin permission on this node; null if it may. */
     public static @Nullable SynapException refusal(DataNode node, ConnectionAuthState authState) {
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         if (leaderTracker == null
                 || !node.isNonLeaderMember()
                 || !leaderTracker.links().isCutOff()

@@ -37,7 +37,7 @@ public final class InternalQueues {
      */
     public static boolean hasServerJobs(ShardAccessor access, NativeRange queue) {
         if (queue.length() <= JOB_QUEUE_PREFIX.length
-                || !RawMemory.same(queue.address(), JOB_QUEUE_PREFIX.length, JOB_QUEUE_PREFIX)) {
+                || !RawMemory.contentEquals(queue.address(), JOB_QUEUE_PREFIX.length, JOB_QUEUE_PREFIX)) {
             return false;
         }
         String name = new String(queue.toArray(), UTF_8);

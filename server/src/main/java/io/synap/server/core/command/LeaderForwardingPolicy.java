@@ -19,7 +19,7 @@ public final class LeaderForwardingPolicy {
      * or if it is a read and the client accepts stale reads. Commands of in-process clients are never forwarded.
      */
     public static boolean mustForward(DataNode node, CommandSpec command, AccessControl.Client client) {
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         if (leaderTracker == null || !forwards(node, client) || !usesReplicatedState(command)) {
             return false;
         }
@@ -44,7 +44,7 @@ public final class LeaderForwardingPolicy {
 
     /** Whether this node forwards the client's leader-only commands. */
     public static boolean forwards(DataNode node, AccessControl.Client client) {
-        return node.leadership() != null
+        return node.leaderTracker() != null
                 && node.isNonLeaderMember()
                 && !client.authState().isInProcess();
     }
@@ -61,7 +61,7 @@ public final class LeaderForwardingPolicy {
      * Whether this node serves its client connections itself as a follower, instead of tunnelling them to the leader.
      */
     public static boolean servesOwnClients(DataNode node) {
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         return leaderTracker != null && leaderTracker.links().isEnabled();
     }
 
@@ -71,16 +71,16 @@ public final class LeaderForwardingPolicy {
      * the leader.
      */
     public static boolean isMemberRead(DataNode node, CommandSpec command) {
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         if (leaderTracker == null
                 || !leaderTracker.links().servesReads()
                 || !command.has(RedisCommandFlag.READONLY)
                 || command.has(CommandTrait.ON_LEADER)
                 || command.family() == CommandFamily.SCRIPT
-                || (command.names().isEmpty() && !command.keys().hasKeys())) {
+                || (command.resourceArguments().isEmpty() && !command.keys().hasKeys())) {
             return false;
         }
         return command.domain() == PermissionDomain.KV
-                || (command.domain() == PermissionDomain.STREAM && command.waits());
+                || (command.domain() == PermissionDomain.STREAM && command.mayBlock());
     }
 }

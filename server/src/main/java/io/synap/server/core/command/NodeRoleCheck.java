@@ -23,8 +23,8 @@ public final class NodeRoleCheck implements AccessControl.Rule {
             case REPLICA -> !command.writes() && !LeaderForwardingPolicy.mustForward(node, command, client);
             case LOADING -> !command.needsData();
         };
-        if (!allowed && !client.runsOnMember()) {
-            return node.refusal();
+        if (!allowed && !client.runsOnNonLeader()) {
+            return node.writeRefusal();
         }
         return isAdminCommand(command) ? CutOffAdminCheck.refusal(node, client.authState()) : null;
     }

@@ -29,7 +29,7 @@ public final class ResourceAccessFilter {
     }
 
     private static boolean allowsAll(CommandSpec command, EffectivePermissions permissions) {
-        for (Permission permission : command.needs()) {
+        for (Permission permission : command.requiredPermissions()) {
             if (!permissions.allowsAll(command.domain(), permission)) {
                 return false;
             }
@@ -66,7 +66,7 @@ public final class ResourceAccessFilter {
     }
 
     private boolean allows(long name, int length) {
-        for (Permission permission : command.needs()) {
+        for (Permission permission : command.requiredPermissions()) {
             if (!permissions.allows(command.domain(), permission, name, length)) {
                 return false;
             }
@@ -89,7 +89,7 @@ public final class ResourceAccessFilter {
     /** @throws SynapException NO_PERMISSION, naming the missing permission, if the name is not allowed */
     public void require(NativeRange name) {
         if (!allowsAllNames) {
-            for (Permission permission : command.needs()) {
+            for (Permission permission : command.requiredPermissions()) {
                 permissions.require(command.domain(), permission, name);
             }
         }
@@ -103,7 +103,8 @@ public final class ResourceAccessFilter {
      */
     public void requireQueue(ShardAccessor access, NativeRange queue) {
         if (!allowsAllNames && command.writes() && InternalQueues.hasServerJobs(access, queue)) {
-            command.needs().forEach(permission -> permissions.requireNamedQueue(permission, queue));
+            command.requiredPermissions()
+                    .forEach(permission -> permissions.requireExplicitQueueGrant(permission, queue));
         }
     }
 
@@ -123,7 +124,7 @@ public final class ResourceAccessFilter {
      */
     public void requirePattern(byte[] pattern) {
         if (!allowsAllNames) {
-            for (Permission permission : command.needs()) {
+            for (Permission permission : command.requiredPermissions()) {
                 permissions.requirePattern(command.domain(), permission, pattern);
             }
         }

@@ -22,7 +22,7 @@ public record CommandMetricLabels(
 
     public static CommandMetricLabels of(CommandSpec command) {
         return switch (command.family()) {
-            case KV, KEY -> new CommandMetricLabels(KvOperationLabel.ofLabel(command.label()), null, 0);
+            case KV, KEY -> new CommandMetricLabels(KvOperationLabel.ofLabel(command.metricLabel()), null, 0);
             case QUEUE -> perResource(ResourceMetricFamily.QUEUE, command);
             case STREAM -> perResource(ResourceMetricFamily.STREAM, command);
             case TOPIC -> perResource(ResourceMetricFamily.TOPIC, command);
@@ -44,6 +44,6 @@ public record CommandMetricLabels(
     }
 
     private static CommandMetricLabels perResource(ResourceMetricFamily family, CommandSpec command) {
-        return new CommandMetricLabels(KvOperationLabel.OTHER, family, family.operation(command.label()));
+        return new CommandMetricLabels(KvOperationLabel.OTHER, family, family.operation(command.metricLabel()));
     }
 }

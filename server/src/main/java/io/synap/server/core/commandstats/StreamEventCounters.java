@@ -28,15 +28,15 @@ public final class StreamEventCounters {
     /** Counts the events of an encoded ROOM_APPEND that was applied. */
     public void countAppended(long operation) {
         int room = rooms.slotOf(
-                EncodedOperation.key(operation), EncodedOperation.keyLength(operation), /* exists= */ true);
+                EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation), /* exists= */ true);
         CounterArray row = rows.getPlain(room);
         if (row == null) {
             row = new CounterArray(typeCount);
             rows.set(room, row);
         }
-        appendCursor.of(operation);
+        appendCursor.wrap(operation);
         while (appendCursor.next()) {
-            row.addOwned(types.slotOf(appendCursor.type(), appendCursor.typeLength(), /* exists= */ true), 1);
+            row.addOwned(types.slotOf(appendCursor.typeAddress(), appendCursor.typeLength(), /* exists= */ true), 1);
         }
     }
 

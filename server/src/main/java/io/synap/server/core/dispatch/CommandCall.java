@@ -239,7 +239,7 @@ public interface CommandCall {
     default void version(long version) {}
 
     /** Counts the command as a miss: it found nothing to read or receive. */
-    void missed();
+    void markMiss();
 
     /** Responds that there is nothing to read, and counts a miss. */
     void respondAbsent(String message);

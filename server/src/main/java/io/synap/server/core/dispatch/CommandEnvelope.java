@@ -107,7 +107,7 @@ public final class CommandEnvelope {
      */
     public static void end(JsonResultEncoder out, JsonObjectReader payload) {
         out.raw(SUCCESS_SUFFIX);
-        List<String> ignored = payload.ignored().stream()
+        List<String> ignored = payload.unreadFieldNames().stream()
                 .filter(name -> !CALLER_ID_FIELDS.contains(name))
                 .toList();
         if (!ignored.isEmpty()) {

@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>The registry looks up the command.
- *   <li>{@link #admit} applies backpressure, routes the request, calls {@link AccessControl}, and binds the request to
+ *   <li>{@link #routeAndAdmit} applies backpressure, routes the request, calls {@link AccessControl}, and binds the request to
  *       its idempotency session or fences its earlier attempts.
  *   <li>The handler runs on the calling thread and writes the result, unless the command is queued for a transaction.
  *   <li>The scheduler holds the response until the required fsync, Raft commit or replica acknowledgements are done.
  * </ol>
  *
  * <p>A handler must not block the loop. If it needs asynchronous work first, it throws the exception that
- * {@link #suspend} returns, and is later restarted from the beginning. It is also restarted if the operation log had no
+ * {@link #prepareSuspension} returns, and is later restarted from the beginning. It is also restarted if the operation log had no
  * capacity. A handler fails a command by throwing {@link SynapException}, which the scheduler turns into an error
  * response.
  */
@@ -69,8 +69,8 @@ public final class CommandExecutor {
         this.node = node;
         this.accessControl = accessControl;
         this.timers = timers;
-        access = node.newAccess();
-        access.coalesceWakeUpsOn(loop);
+        access = node.newAccessor();
+        access.bindToEventLoop(loop);
         syncBarrier = new WalSyncBarrier(node, loop);
         replicaAckBarrier = new ReplicaAckBarrier(node, loop);
         replyScheduler = new ReplyScheduler(timers, loop, node, access, limits, syncBarrier, replicaAckBarrier);
@@ -79,9 +79,9 @@ public final class CommandExecutor {
     }
 
     /** Starts the span of a request that has arrived, if it is traced. */
-    public void trace(PendingReply reply) {
+    public void startSpanIfTraced(PendingReply reply) {
         if (tracer.isEnabled()) {
-            reply.setSpan(tracer.begin(reply.sentTraceparent(), reply.startNanos()));
+            reply.setSpan(tracer.begin(reply.clientTraceparent(), reply.startNanos()));
         }
     }
 
@@ -89,14 +89,14 @@ public final class CommandExecutor {
      * Executes the named command, in an idempotency session if one is given.
      *
      * @param reply the command's reply, which also records its metrics
-     * @throws SynapException UNKNOWN_COMMAND, or an error of {@link #admit}
+     * @throws SynapException UNKNOWN_COMMAND, or an error of {@link #routeAndAdmit}
      */
     public void execute(PendingReply reply, String name, @Nullable IdempotencySequencer session, CommandCall call) {
         CommandRegistry.Entry command = registry.find(name);
         if (command == null) {
             throw registry.unknownCommandError(name);
         }
-        admit(reply, command.spec(), command.counter(), session);
+        routeAndAdmit(reply, command.spec(), command.counter(), session);
         if (!transactionInterceptor.test(command.spec(), call)) {
             command.handler().handle(call);
         }
@@ -106,8 +106,8 @@ public final class CommandExecutor {
      * Sets the interceptor that queues the commands of a transaction and responds to them. It returns false for all
      * other commands.
      */
-    public void setTransactionQueue(BiPredicate<CommandSpec, CommandCall> transactions) {
-        transactionInterceptor = transactions;
+    public void setTransactionInterceptor(BiPredicate<CommandSpec, CommandCall> interceptor) {
+        transactionInterceptor = interceptor;
     }
 
     /** Sets the namespace authorizer. */
@@ -136,21 +136,21 @@ public final class CommandExecutor {
      * Returns the exception that the current handler throws to suspend itself; the handler must not have changed
      * anything yet. It is restarted when the work completes, and later commands of its connection wait for that.
      */
-    public RuntimeException suspend(CompletionStage<?> work) {
+    public RuntimeException prepareSuspension(CompletionStage<?> work) {
         PendingReply reply = currentReply();
         CompletableFuture<?> future = work.toCompletableFuture();
-        reply.suspendedFor = future;
+        reply.suspendedWork = future;
         return new HandlerSuspendedException(future, reply.writes());
     }
 
     /**
-     * Returns the result of the work for which the current handler was {@linkplain #suspend suspended}; null on the
+     * Returns the result of the work for which the current handler was {@linkplain #prepareSuspension suspended}; null on the
      * handler's first run.
      *
      * @throws SynapException if the work failed with a SynapException
      */
-    public <T> @Nullable T resumedWith(Class<T> type) {
-        CompletableFuture<?> work = currentReply().suspendedFor;
+    public <T> @Nullable T suspendedWorkResult(Class<T> type) {
+        CompletableFuture<?> work = currentReply().suspendedWork;
         try {
             return work == null ? null : type.cast(work.join());
         } catch (CompletionException e) {
@@ -164,7 +164,7 @@ public final class CommandExecutor {
             SubscriptionHandle.Command command,
             @Nullable IdempotencySequencer session,
             CommandCall call) {
-        admit(reply, CommandCatalogue.get(command.name()), registry.counter(command.name()), session);
+        routeAndAdmit(reply, CommandCatalogue.get(command.name()), registry.counter(command.name()), session);
         command.handler().handle(call);
     }
 
@@ -176,7 +176,7 @@ public final class CommandExecutor {
      * @throws SynapException if the client has no permission, the command cannot be part of a session, or too many
      *     requests are already waiting for replica acknowledgements
      */
-    public void admit(
+    public void routeAndAdmit(
             PendingReply reply,
             CommandSpec command,
             CommandMetricsRecorder.Counter counter,
@@ -189,16 +189,16 @@ public final class CommandExecutor {
         replyScheduler.router.route(reply, command);
         // A handler is restarted after a hook call, after a write that it needed from the leader (a prerequisite), or
         // after a suspension. Its first run was charged to the rate limit, so a restart checks only the permissions.
-        if (reply.hookResponses == null && reply.prerequisiteAttempts == 0 && reply.suspendedFor == null) {
+        if (reply.hookResponses == null && reply.leaderWriteAttempts == 0 && reply.suspendedWork == null) {
             accessControl.check(command, reply);
         } else {
             accessControl.recheckPermissions(command, reply);
         }
-        if (reply.awaitsReplicas()) {
+        if (reply.needsReplicaAcks()) {
             replicaAckBarrier.ensureCapacity();
         }
         if (session != null) {
-            if (command.retry() != RetrySafety.IN_SESSION) {
+            if (command.retrySafety() != RetrySafety.IN_SESSION) {
                 throw new SynapException(
                         ErrorCode.NOT_SUPPORTED,
                         "'" + command.name() + "' cannot be part of a session; send it without a number");
@@ -214,7 +214,7 @@ public final class CommandExecutor {
         } else if (!reply.attempt.retryId().isNone() && command.writes()) {
             // All attempts of this write share a retry ID. Fencing rejects an earlier attempt that was delayed and
             // arrives after this one.
-            if (command.retry() == RetrySafety.FREELY) {
+            if (command.retrySafety() == RetrySafety.FREELY) {
                 access.lateAttempts().setFencedAttempt(reply.attempt);
             } else {
                 access.lateAttempts().fenceAtStart(reply.attempt);

@@ -67,7 +67,7 @@ public final class CommandMetricsRecorder {
     /** Returns the counter of a command for the calling event loop. */
     public Counter command(CommandSpec command) {
         if (metrics == null
-                || !command.isNamed()
+                || !command.isCallableByName()
                 || command.family() == CommandFamily.PUBSUB
                 || command.family() == CommandFamily.SERVER
                 || command.family() == CommandFamily.LOGS) {

@@ -60,7 +60,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
 
     @Override
     public final void respondAbsent(String message) {
-        missed();
+        markMiss();
         out().nullValue();
     }
 
@@ -94,7 +94,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     @Override
     public final void defer(SlicedReplyWriter slice) {
         markDeferred();
-        executor().replyScheduler().defer(this, slice.then(this::endResult));
+        executor().replyScheduler().respondInSlices(this, slice.then(this::endResult));
     }
 
     @Override
@@ -106,7 +106,9 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     public final void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         markDeferred();
         onAwaitingData();
-        executor().replyScheduler().poll(this, kind, names, waitMillis - waitedMillis, poll.then(this::endResult));
+        executor()
+                .replyScheduler()
+                .startLongPoll(this, kind, names, waitMillis - waitedMillis, poll.then(this::endResult));
     }
 
     @Override
@@ -132,7 +134,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         return true;
     }
 
-    /** Sends an error instead of a reply that {@link #exceedsBudget exceeds the memory budget}. */
+    /** Sends an error instead of a reply that {@link #mustDropForReplyBudget exceeds the memory budget}. */
     public final void refuseForMemory() {
         ReplyScheduler.refuseForMemory(this);
         send(0);
@@ -148,7 +150,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     public final <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         markDeferred();
         retainedBy(stage);
-        executor().replyScheduler().await(this, stage, reply.andThen(value -> endResult()));
+        executor().replyScheduler().respondWhenComplete(this, stage, reply.andThen(value -> endResult()));
     }
 
     /** Ends the span of the command, if it is traced. */
@@ -161,7 +163,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     }
 
     @Override
-    protected final void detach() {
+    protected final void detachOutput() {
         if (!deferred) {
             markDeferred();
         }
@@ -201,10 +203,10 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         }
         // Despite its name, setAwaitingHook applies to any wait: it holds back later commands of the connection until
         // it is reset.
-        setAwaitingHook(true);
+        setAwaitingAsyncWork(true);
         await(
                 ready.whenCompleteAsync(
-                        (_, _) -> setAwaitingHook(false), executor().timers()),
+                        (_, _) -> setAwaitingAsyncWork(false), executor().timers()),
                 _ -> result.run());
     }
 

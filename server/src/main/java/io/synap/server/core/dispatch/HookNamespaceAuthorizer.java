@@ -56,7 +56,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     private final NamespaceResolver namespaces;
 
     /** A reusable buffer for channel names. */
-    private final NativeByteString channel = new NativeByteString();
+    private final NativeByteString channelBuffer = new NativeByteString();
 
     public HookNamespaceAuthorizer(CommandExecutor executor, HookClient hookClient) {
         this.executor = executor;
@@ -104,7 +104,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                         HookNamespaceAuthorizer::validateSubscribeResponse,
                         () -> List.of(roomSubscribeRequest(call, room)))
                 .getFirst();
-        String forcedStartPosition = response.has("from") ? response.any("from").asText() : null;
+        String forcedStartPosition =
+                response.has("from") ? response.requireNode("from").asText() : null;
         String command = executor.currentReply().commandName();
         if (forcedStartPosition != null && command.startsWith("stream.") && !command.equals("stream.subscribe")) {
             throw new SynapException(
@@ -112,22 +113,24 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                     "the backend has set the start position, so only stream.subscribe reads this room");
         }
         return new NamespacePolicy(
-                presence, response.has("info") ? response.any("info") : presenceInfo, forcedStartPosition);
+                presence, response.has("info") ? response.requireNode("info") : presenceInfo, forcedStartPosition);
     }
 
     private ObjectNode roomSubscribeRequest(CommandCall call, NativeByteString room) {
-        ensureServed(room);
-        ObjectNode hookRequest = hookRequest(call, HookType.SUBSCRIBE, PermissionDomain.STREAM, room);
+        requireRoomServedLocally(room);
+        ObjectNode hookRequest = buildHookRequest(call, HookType.SUBSCRIBE, PermissionDomain.STREAM, room);
         ObjectNode start = hookRequest.putObject("start");
         JsonObjectReader arguments = call.arguments().fields();
-        START_FIELDS.stream().filter(arguments::has).forEach(name -> start.set(name, arguments.any(name)));
+        START_FIELDS.stream().filter(arguments::has).forEach(name -> start.set(name, arguments.requireNode(name)));
         return hookRequest;
     }
 
     private static JsonObjectReader validateSubscribeResponse(JsonObjectReader response) {
         var _ = HookSession.readInfo(response.allowOnly(Set.of("info", "from")));
         if (response.has("from")
-                && !START_POSITION.matcher(response.any("from").asText()).matches()) {
+                && !START_POSITION
+                        .matcher(response.requireNode("from").asText())
+                        .matches()) {
             throw JsonObjectReader.invalid("'from' must be first, last, next, an offset or a stream id");
         }
         return response;
@@ -144,7 +147,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                 continue;
             }
             call.accessFilter().unguarded().requirePattern(name);
-            if (!call.accessFilter().contains(channel.set(name))) {
+            if (!call.accessFilter().contains(channelBuffer.set(name))) {
                 guardedChannels.add(channelName);
             }
         }
@@ -154,8 +157,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                     HookNamespaceAuthorizer::validateSubscribeResponse,
                     () -> guardedChannels.stream()
                             .distinct()
-                            .map(channelName -> hookRequest(
-                                    call, HookType.SUBSCRIBE, PermissionDomain.PUBSUB, channel.set(channelName)))
+                            .map(channelName -> buildHookRequest(
+                                    call, HookType.SUBSCRIBE, PermissionDomain.PUBSUB, channelBuffer.set(channelName)))
                             .toList());
         }
     }
@@ -184,7 +187,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                 HookType.PUBLISH,
                 response -> response.allowOnly(Set.of("data")),
                 () -> messages.stream()
-                        .map(message -> message.addTo(hookRequest(call, HookType.PUBLISH, domain, name)))
+                        .map(message -> message.addTo(buildHookRequest(call, HookType.PUBLISH, domain, name)))
                         .toList());
         // Rebuild the payload, because the hook may have replaced the data of each message.
         ObjectNode batch = JsonNodeFactory.instance.objectNode();
@@ -198,28 +201,30 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     private void checkPublisherRule(
             PendingReply reply, Namespace namespace, PermissionDomain domain, NativeByteString name) {
         if (namespace.publishers() == Namespace.Publishers.BACKENDS) {
-            throw refusal(namespace, "only backends publish");
+            throw publisherRuleError(namespace, "only backends publish");
         }
         if (domain == PermissionDomain.STREAM) {
-            ensureServed(name);
+            requireRoomServedLocally(name);
         }
         if (namespace.publishers() == Namespace.Publishers.SUBSCRIBERS
                 && !reply.isSubscribedTo(domain, name.toArray())) {
-            throw refusal(namespace, "a client publishes only on a connection that is subscribed to the name");
+            throw publisherRuleError(
+                    namespace, "a client publishes only on a connection that is subscribed to the name");
         }
     }
 
-    private static SynapException refusal(Namespace namespace, String rule) {
+    private static SynapException publisherRuleError(Namespace namespace, String rule) {
         return new SynapException(ErrorCode.NO_PERMISSION, "in the namespace " + namespace.prefix() + " " + rule);
     }
 
     /** Throws unless this shard group serves the room, so that only one group calls the backend. */
-    private void ensureServed(NativeByteString room) {
+    private void requireRoomServedLocally(NativeByteString room) {
         // The argument is a bit mask of shards.
-        executor.access().ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
+        executor.access().requireShardsServed(1L << HashSlots.shardOf(room.address(), room.length()));
     }
 
-    private ObjectNode hookRequest(CommandCall call, HookType hook, PermissionDomain domain, NativeByteString name) {
+    private ObjectNode buildHookRequest(
+            CommandCall call, HookType hook, PermissionDomain domain, NativeByteString name) {
         PendingReply reply = executor.currentReply();
         HookSession hookSession = reply.hookSession();
         if (hookSession == null) {
@@ -229,7 +234,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         return hookSession
                 .newHookRequest(hook, call.identity().user())
                 .put("command", reply.commandName())
-                .put(domain == PermissionDomain.STREAM ? "room" : "channel", BinaryNameEscaper.of(name.toArray()));
+                .put(domain == PermissionDomain.STREAM ? "room" : "channel", BinaryNameEscaper.escape(name.toArray()));
     }
 
     /**

@@ -32,7 +32,7 @@ public final class ListPagination {
 
     public static int limit(RequestParameters arguments, int defaultLimit, int max) {
         long limit = arguments.integer(CommonCommandFields.LIMIT, defaultLimit);
-        if (!CommonCommandFields.LIMIT.allows(limit)) {
+        if (!CommonCommandFields.LIMIT.isInRange(limit)) {
             throw JsonObjectReader.invalid("limit must be at least " + CommonCommandFields.LIMIT.min());
         }
         return (int) Math.min(limit, max);
@@ -41,7 +41,7 @@ public final class ListPagination {
     /** As {@link #limit}, for lists that refuse a limit above their maximum. */
     public static int strictLimit(RequestParameters arguments, int defaultLimit, int max) {
         long limit = arguments.integer(CommonCommandFields.LIMIT, defaultLimit);
-        if (!CommonCommandFields.LIMIT.allows(limit) || limit > max) {
+        if (!CommonCommandFields.LIMIT.isInRange(limit) || limit > max) {
             throw JsonObjectReader.invalid("'limit' must be " + CommonCommandFields.LIMIT.min() + " to " + max);
         }
         return (int) limit;

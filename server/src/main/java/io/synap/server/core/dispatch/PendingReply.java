@@ -52,7 +52,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     private static final int HTTP_UNAUTHORIZED = 401;
 
     /** The label of requests for which there is no command or route. */
-    public static final String UNKNOWN = "(none)";
+    public static final String UNKNOWN_COMMAND_LABEL = "(none)";
 
     /** The size above which a reply usually does not fit into the socket's send buffer. */
     public static final int LARGE_REPLY_BYTES = 256 * 1024;
@@ -74,13 +74,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** The log position that must be synced before the output written so far may be sent. */
     long awaitedPosition;
 
-    long retrySeconds;
+    long retryAfterSeconds;
 
     /**
      * How often this follower has asked the leader for a write that must precede the handler, see
      * {@link LeaderRequiredException}.
      */
-    int prerequisiteAttempts;
+    int leaderWriteAttempts;
 
     /** Whether the request was routed a second time, because the node's role had changed. */
     boolean rerouted;
@@ -88,10 +88,10 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /**
      * The read fence (Raft ReadIndex) that a follower awaits before it serves this request; null until it is started.
      */
-    private @Nullable CompletableFuture<Long> fence;
+    private @Nullable CompletableFuture<Long> readFence;
 
     /** Whether the request was routed for local execution although this node is not the leader. */
-    private boolean runsOnMember;
+    private boolean runsOnNonLeader;
 
     private boolean holdsLaterCommands;
     private boolean isForwardingHandshake;
@@ -106,9 +106,9 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     @Nullable
     CompletableFuture<List<JsonObjectReader>> hookResponses;
 
-    /** The handler's last suspension, see {@link CommandExecutor#suspend}; null if it was not suspended. */
+    /** The handler's last suspension, see {@link CommandExecutor#prepareSuspension}; null if it was not suspended. */
     @Nullable
-    CompletableFuture<?> suspendedFor;
+    CompletableFuture<?> suspendedWork;
 
     /** Supplies the signals that end long polls early; null if no other request can end them. */
     @Nullable
@@ -187,12 +187,12 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     @Override
-    public final boolean runsOnMember() {
-        return runsOnMember;
+    public final boolean runsOnNonLeader() {
+        return runsOnNonLeader;
     }
 
-    public final void setRunsOnMember(boolean runs) {
-        runsOnMember = runs;
+    public final void setRunsOnNonLeader(boolean runs) {
+        runsOnNonLeader = runs;
     }
 
     /**
@@ -224,19 +224,19 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /** Returns the read fence of this request, starting it on the first call. */
-    public final CompletableFuture<Long> fence(MemberLinks links) {
-        if (fence == null) {
-            fence = nextFence(links);
+    public final CompletableFuture<Long> getOrStartReadFence(MemberLinks links) {
+        if (readFence == null) {
+            readFence = nextReadFence(links);
         }
-        return fence;
+        return readFence;
     }
 
-    public final boolean hasFence() {
-        return fence != null;
+    public final boolean hasReadFence() {
+        return readFence != null;
     }
 
     /** Returns a read fence that started after this request arrived. */
-    protected CompletableFuture<Long> nextFence(MemberLinks links) {
+    protected CompletableFuture<Long> nextReadFence(MemberLinks links) {
         return links.fence();
     }
 
@@ -273,14 +273,14 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /** The unvalidated trace context that the client sent; null for none. */
-    protected @Nullable String sentTraceparent() {
+    protected @Nullable String clientTraceparent() {
         return null;
     }
 
     /** The trace context for the messages and events that the command publishes; null for none. */
     public final @Nullable String traceparent() {
         RequestSpan currentSpan = span;
-        return currentSpan == null ? RequestTracer.validTraceparent(sentTraceparent()) : currentSpan.traceparent();
+        return currentSpan == null ? RequestTracer.validTraceparent(clientTraceparent()) : currentSpan.traceparent();
     }
 
     final void setSpan(@Nullable RequestSpan started) {
@@ -320,7 +320,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Whether the command is known to wait for messages, events or long work. */
     public final boolean mayWait() {
         CommandSpec spec = command;
-        return spec != null && spec.waits();
+        return spec != null && spec.mayBlock();
     }
 
     /** Whether the command changes users, API keys or roles. */
@@ -330,7 +330,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /** The rate limit class of the command; GENERAL until the command is known. */
-    public final RateLimitClass requestClass() {
+    public final RateLimitClass rateLimitClass() {
         CommandSpec spec = command;
         return spec == null ? RateLimitClass.GENERAL : spec.rateLimitClass();
     }
@@ -364,7 +364,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /** Counts the command as one that found no key, or nothing to receive. */
-    public final void missed() {
+    public final void markMiss() {
         missed = true;
     }
 
@@ -416,13 +416,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     @Override
     public final String correlationId() {
         String trace =
-                hasClientRequestId() ? "" : Traceparent.of(sentTraceparent()).traceId();
+                hasClientRequestId() ? "" : Traceparent.of(clientTraceparent()).traceId();
         return trace.isEmpty() ? requestId() : trace;
     }
 
     /** Names the request in log lines, without client-chosen names. */
     protected String label() {
-        return command == null ? UNKNOWN : command.name();
+        return command == null ? UNKNOWN_COMMAND_LABEL : command.name();
     }
 
     protected abstract ResultEncoder out();
@@ -445,33 +445,33 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      * Whether the reply waits for replica acknowledgements. Only successful writes do. Blocking commands such as a
      * queue receive are exempt, because the client would lose the dequeued messages if the reply became an error.
      */
-    final boolean awaitsReplicas() {
+    final boolean needsReplicaAcks() {
         CommandSpec spec = command;
-        return durability().replicas() > 0 && !hasFailed() && spec != null && spec.writes() && !spec.waits();
+        return durability().replicas() > 0 && !hasFailed() && spec != null && spec.writes() && !spec.mayBlock();
     }
 
     /** Preserves the output written so far, because other requests run before this reply is sent. */
-    protected abstract void detach();
+    protected abstract void detachOutput();
 
     /** Adds the number of replicas that acknowledged the writes to the response. */
     protected void addReplicaAcks(int count) {}
 
     /** Called when the request starts or stops waiting for log capacity, reply memory or a busy shard. */
-    protected void setAwaitingLogCapacity(boolean waiting) {}
+    protected void setAwaitingCapacityOrShard(boolean waiting) {}
 
     /**
      * Called when the request starts or stops waiting for stream events to load from history files on disk. Only later
      * commands of its own connection may be delayed.
      */
     protected void setAwaitingHistory(boolean waiting) {
-        setAwaitingLogCapacity(waiting);
+        setAwaitingCapacityOrShard(waiting);
     }
 
     /**
      * Called when the request starts or stops waiting for a hook or another suspension. Later commands of its
      * connection must wait too.
      */
-    protected void setAwaitingHook(boolean waiting) {}
+    protected void setAwaitingAsyncWork(boolean waiting) {}
 
     /**
      * Sets whether later commands of the connection must wait for this deferred write, and notifies the transport of a
@@ -489,7 +489,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      * its connection must wait.
      */
     protected void setAwaitingOwnWrite(boolean waiting) {
-        setAwaitingHook(waiting);
+        setAwaitingAsyncWork(waiting);
     }
 
     /**
@@ -506,8 +506,8 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     protected abstract void fail(ErrorCode code, String detail);
 
     /** The client's retry delay after the error; 0 if unknown. */
-    public final long retrySeconds() {
-        return retrySeconds;
+    public final long retryAfterSeconds() {
+        return retryAfterSeconds;
     }
 
     /** The transport's budget for replies that clients have not read yet; null for a transport without sockets. */
@@ -524,27 +524,27 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      * Whether the reply is large, and can be discarded without losing data such as a dequeued message. That holds for
      * reads and for commands that need no login.
      */
-    final boolean isLargeRead(int replyBytes) {
+    final boolean isLargeAndDiscardable(int replyBytes) {
         CommandSpec spec = command;
         return replyBytes > LARGE_REPLY_BYTES && spec != null && (!spec.writes() || spec.has(RedisCommandFlag.NO_AUTH));
     }
 
     /** Whether a reply of this size is dropped, because the unread replies exceed their budget. */
-    public final boolean exceedsBudget(int replyBytes) {
+    public final boolean mustDropForReplyBudget(int replyBytes) {
         ConnectionBufferBudget budget = unreadReplyBudget();
-        return budget != null && budget.isExceeded() && isLargeRead(replyBytes);
+        return budget != null && budget.isExceeded() && isLargeAndDiscardable(replyBytes);
     }
 
     final boolean isSafeToRetry() {
         CommandSpec spec = command;
-        return spec != null && spec.retry() == RetrySafety.FREELY;
+        return spec != null && spec.retrySafety() == RetrySafety.FREELY;
     }
 
     /** Whether the client is disconnected. */
     protected abstract boolean isClientDisconnected();
 
     /** Whether another member has forwarded the request. */
-    protected boolean isFromMember() {
+    protected boolean isForwardedByMember() {
         return false;
     }
 

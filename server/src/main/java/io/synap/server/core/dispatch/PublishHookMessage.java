@@ -21,7 +21,7 @@ final class PublishHookMessage {
 
     private PublishHookMessage(JsonObjectReader payload, PermissionDomain domain) {
         this.domain = domain;
-        payload.names().forEach(name -> fields.set(name, payload.any(name)));
+        payload.names().forEach(name -> fields.set(name, payload.requireNode(name)));
         fields.remove(DESTINATION_FIELDS);
         if (domain == PermissionDomain.PUBSUB) {
             fields.remove("data_base64");

@@ -43,7 +43,7 @@ final class ReplicaAckWait {
             finish();
             return;
         }
-        reply.detach();
+        reply.detachOutput();
         waiter = ackBarrier.await(writePosition, required.replicas(), required.onDisk(), this::finish);
         timer = timers.schedule(this::finish, timeoutMillis, TimeUnit.MILLISECONDS);
         reply.onDisconnect(this::onDisconnect);

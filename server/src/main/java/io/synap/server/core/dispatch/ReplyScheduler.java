@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * <p>The first two waits time out with OVERLOADED. Any other exception goes to {@link RequestRouter}, which forwards or
  * retries the request, or turns it into an error reply.
  *
- * <p>A handler can also finish later: in slices ({@link #defer}), as a long poll ({@link #poll}), or after an
+ * <p>A handler can also finish later: in slices ({@link #respondInSlices}), as a long poll ({@link #startLongPoll}), or after an
  * asynchronous result. The requests of a loop share one {@link ShardAccessor}, so the log position that a reply depends
  * on is saved in the reply before other requests run. The reply is sent only after that position is synced and any wait
  * for replicas has ended.
@@ -71,10 +71,7 @@ public final class ReplyScheduler {
     private final WalBackpressureQueue logCapacityQueue;
     final RequestRouter router;
 
-    /**
-     * True between {@link #beginBatch} and {@link #endBatch}, while requests share one clock reading
-     * ({@code access.tick()}).
-     */
+    /** True between {@link #beginBatch} and {@link #endBatch}, while requests share one clock reading. */
     private boolean inBatch;
 
     /** The reply whose handler is running; null outside {@link #run}. */
@@ -104,7 +101,7 @@ public final class ReplyScheduler {
      * iteration.
      */
     public void beginBatch() {
-        access.tick();
+        access.refreshClockAndBudget();
         inBatch = true;
     }
 
@@ -121,7 +118,7 @@ public final class ReplyScheduler {
 
     /** Runs the handler, and schedules a restart if it has to wait. */
     public void run(PendingReply reply) {
-        if (reply.isFromMember() && reply.isClientDisconnected()) {
+        if (reply.isForwardedByMember() && reply.isClientDisconnected()) {
             // The cluster member that forwarded this request has disconnected. It may already have retried the request
             // and responded to its client, so this stale attempt must not run, even if it is a write.
             reply.abandon();
@@ -137,23 +134,23 @@ public final class ReplyScheduler {
             // later.
             if (reply.isReplyMemoryLow()
                     && !reply.isDeferred()
-                    && reply.isLargeRead(reply.out().size())
+                    && reply.isLargeAndDiscardable(reply.out().size())
                     && reply.isSafeToRetry()) {
                 throw new ReplyBackpressureException();
             }
         } catch (ReplyBackpressureException e) {
             reply.reset();
-            awaitReplyMemory(reply, this::rerunIfConnected);
+            resumeWhenReplyMemoryIsFree(reply, this::rerunIfConnected);
             return;
         } catch (HandlerSuspendedException suspension) {
             restartAfterSuspension(reply, suspension);
             return;
         } catch (WalFullException e) {
-            if (tryAwaitLogCapacity(reply, this::rerunIfConnected)) {
+            if (queueForLogCapacityOrFail(reply, this::rerunIfConnected)) {
                 return;
             }
         } catch (ShardBusyException e) {
-            if (tryAwaitShard(reply, e, /* mustComplete= */ false, this::rerunIfConnected)) {
+            if (scheduleShardRetryOrFail(reply, e, /* mustComplete= */ false, this::rerunIfConnected)) {
                 return;
             }
         } catch (RuntimeException e) {
@@ -165,22 +162,22 @@ public final class ReplyScheduler {
             // Clear this request's state from the accessor, which all requests of the event loop share.
             access.lateAttempts().setFencedAttempt(null);
             // A follower read may have set the accessor's clock to the time of its read fence, so refresh the clock.
-            if (reply.runsOnMember()) {
-                access.tick();
+            if (reply.runsOnNonLeader()) {
+                access.refreshClockAndBudget();
             }
             access.bindSession(null);
         }
         if (!reply.isDeferred()) {
-            complete(reply);
+            sendWhenDurable(reply);
         }
     }
 
     /** Restarts a suspended handler when the work that it waits for has completed. */
     void restartAfterSuspension(PendingReply reply, HandlerSuspendedException suspension) {
-        saveAwaitedPosition(reply);
-        reply.setAwaitingHook(true);
+        endSliceAndSaveAwaitedPosition(reply);
+        reply.setAwaitingAsyncWork(true);
         var _ = suspension.resumeSignal.whenComplete((_, _) -> loop.execute(() -> {
-            reply.setAwaitingHook(false);
+            reply.setAwaitingAsyncWork(false);
             if (suspension.survivesDisconnect) {
                 run(reply);
             } else {
@@ -190,15 +187,15 @@ public final class ReplyScheduler {
     }
 
     /** Resumes a request when other clients have read their replies, or fails it after the log capacity timeout. */
-    private void awaitReplyMemory(PendingReply reply, Consumer<PendingReply> resume) {
-        saveAwaitedPosition(reply);
+    private void resumeWhenReplyMemoryIsFree(PendingReply reply, Consumer<PendingReply> resume) {
+        endSliceAndSaveAwaitedPosition(reply);
 
-        reply.setAwaitingLogCapacity(true);
+        reply.setAwaitingCapacityOrShard(true);
         pollReplyMemory(reply, () -> {
-            reply.setAwaitingLogCapacity(false);
-            if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && isOverdue(reply)) {
+            reply.setAwaitingCapacityOrShard(false);
+            if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && isPastCapacityDeadline(reply)) {
                 refuseForMemory(reply);
-                complete(reply);
+                sendWhenDurable(reply);
             } else {
                 resume.accept(reply);
             }
@@ -212,7 +209,7 @@ public final class ReplyScheduler {
     private void pollReplyMemory(PendingReply reply, Runnable action) {
         reply.startCapacityTimeout(System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(limits.logCapacityTimeoutMillis()));
         Runnable check = () -> {
-            if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && !isOverdue(reply)) {
+            if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && !isPastCapacityDeadline(reply)) {
                 pollReplyMemory(reply, action);
             } else {
                 action.run();
@@ -221,7 +218,7 @@ public final class ReplyScheduler {
         var _ = timers.schedule(() -> loop.execute(check), ConnectionBufferBudget.POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private static boolean isOverdue(PendingReply reply) {
+    private static boolean isPastCapacityDeadline(PendingReply reply) {
         return System.nanoTime() - reply.capacityDeadlineNanos > 0;
     }
 
@@ -241,7 +238,7 @@ public final class ReplyScheduler {
      * Retries all waiting long polls after a leadership transfer, so that those that need the leader are forwarded to
      * it.
      */
-    public void leadershipEnded() {
+    public void retryPollsAfterStepDown() {
         List.copyOf(router.polls).forEach(LongPoll::retry);
     }
 
@@ -258,7 +255,7 @@ public final class ReplyScheduler {
      * Between slices, the output of a read is charged to the request heap budget; the request fails if that is
      * exhausted.
      */
-    public void defer(PendingReply reply, SlicedReplyWriter slice) {
+    public void respondInSlices(PendingReply reply, SlicedReplyWriter slice) {
         scheduleSlice(reply, slice, null);
     }
 
@@ -269,7 +266,7 @@ public final class ReplyScheduler {
      */
     private void scheduleSlice(
             PendingReply reply, SlicedReplyWriter slice, @Nullable HistoryMissException historyMiss) {
-        saveAwaitedPosition(reply);
+        endSliceAndSaveAwaitedPosition(reply);
         int size = reply.out().size();
         // An output buffer can be up to twice as large as its content.
         long reservedBytes = size <= UNBUDGETED_REPLY_BYTES_MAX || reply.writes() ? 0 : 2L * size;
@@ -280,7 +277,7 @@ public final class ReplyScheduler {
                     reservedBytes > heapBudget.bytesMax()
                             ? new SynapException(ErrorCode.REPLY_TOO_LARGE)
                             : heapBudget.overloadedError());
-            runInNextIteration(() -> complete(reply));
+            runInNextIteration(() -> sendWhenDurable(reply));
             return;
         }
         Runnable next = () -> {
@@ -316,12 +313,12 @@ public final class ReplyScheduler {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (!done) {
-                defer(reply, slice);
+                respondInSlices(reply, slice);
                 return;
             }
         } catch (WalFullException e) {
-            saveAwaitedPosition(reply);
-            if (tryAwaitLogCapacity(reply, resumed -> runSlice(resumed, slice))) {
+            endSliceAndSaveAwaitedPosition(reply);
+            if (queueForLogCapacityOrFail(reply, resumed -> runSlice(resumed, slice))) {
                 return;
             }
         } catch (HistoryMissException e) {
@@ -329,7 +326,7 @@ public final class ReplyScheduler {
             return;
         } catch (ShardBusyException e) {
             // A partly applied write must continue with its current slice; a read restarts from the beginning.
-            if (tryAwaitShard(
+            if (scheduleShardRetryOrFail(
                     reply,
                     e,
                     reply.writes(),
@@ -344,11 +341,11 @@ public final class ReplyScheduler {
         } finally {
             access.bindSession(null);
         }
-        complete(reply);
+        sendWhenDurable(reply);
     }
 
     /** Responds when one of these queues or rooms has data, or when the wait times out. */
-    public void poll(
+    public void startLongPoll(
             PendingReply reply, DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         try {
             LongPoll.begin(
@@ -363,7 +360,7 @@ public final class ReplyScheduler {
                     .registerIn(router.polls);
         } catch (SynapException e) {
             fail(reply, e);
-            complete(reply);
+            sendWhenDurable(reply);
         }
     }
 
@@ -375,7 +372,7 @@ public final class ReplyScheduler {
         }
         // This poll consumes messages, so its reply could not be discarded afterwards. Wait for memory first.
         if (reply.isReplyMemoryLow() && reply.writes()) {
-            awaitReplyMemory(reply, resumed -> resumePoll(resumed, poll));
+            resumeWhenReplyMemoryIsFree(reply, resumed -> makeFinalPollAttempt(resumed, poll));
             return true;
         }
         refreshClockUnlessInBatch();
@@ -385,13 +382,13 @@ public final class ReplyScheduler {
                 throw new LeaderRequiredException();
             }
             boolean written = poll.write(reply.out(), isLastAttempt);
-            saveAwaitedPosition(reply);
+            endSliceAndSaveAwaitedPosition(reply);
             if (!written) {
                 return false;
             }
         } catch (WalFullException e) {
-            saveAwaitedPosition(reply);
-            if (tryAwaitLogCapacity(reply, resumed -> resumePoll(resumed, poll))) {
+            endSliceAndSaveAwaitedPosition(reply);
+            if (queueForLogCapacityOrFail(reply, resumed -> makeFinalPollAttempt(resumed, poll))) {
                 return true;
             }
         } catch (ShardBusyException e) {
@@ -399,7 +396,8 @@ public final class ReplyScheduler {
                 // The poll's waiter in the blocked client registry catches this and retries later.
                 throw e;
             }
-            if (tryAwaitShard(reply, e, /* mustComplete= */ false, resumed -> resumePoll(resumed, poll))) {
+            if (scheduleShardRetryOrFail(
+                    reply, e, /* mustComplete= */ false, resumed -> makeFinalPollAttempt(resumed, poll))) {
                 return true;
             }
         } catch (RuntimeException e) {
@@ -407,7 +405,7 @@ public final class ReplyScheduler {
                 return true;
             }
         }
-        complete(reply);
+        sendWhenDurable(reply);
         return true;
     }
 
@@ -415,12 +413,12 @@ public final class ReplyScheduler {
      * Makes the final attempt of a poll that was delayed by backpressure or a busy shard. If its data is gone by then,
      * the response is empty.
      */
-    private void resumePoll(PendingReply reply, LongPollReply poll) {
+    private void makeFinalPollAttempt(PendingReply reply, LongPollReply poll) {
         var _ = tryPoll(reply, poll, /* isLastAttempt= */ true);
     }
 
     /** Responds when asynchronous work outside the event loops has completed. */
-    public <T> void await(PendingReply reply, CompletionStage<T> stage, Consumer<T> resultWriter) {
+    public <T> void respondWhenComplete(PendingReply reply, CompletionStage<T> stage, Consumer<T> resultWriter) {
         stage.whenComplete((value, failure) -> loop.execute(() -> {
             reply.stopWait = null;
             reply.setHoldsLaterCommands(false);
@@ -440,17 +438,17 @@ public final class ReplyScheduler {
             } catch (RuntimeException e) {
                 fail(reply, e);
             }
-            complete(reply);
+            sendWhenDurable(reply);
         }));
     }
 
     /** Fails a waiting request that its client has cancelled. */
     void completeCancelled(PendingReply reply) {
         reply.fail(ErrorCode.CANCELLED, ErrorCode.CANCELLED.message());
-        // If the idempotency session records rejections, complete() logs the cancellation first. Otherwise there is no
-        // log position to wait for.
+        // If the idempotency session records rejections, sendWhenDurable() logs the cancellation first. Otherwise there
+        // is no log position to wait for.
         if (reply.session != null && access.lateAttempts().remembersNoOps(reply.session)) {
-            complete(reply);
+            sendWhenDurable(reply);
         } else {
             reply.send(0);
         }
@@ -474,26 +472,27 @@ public final class ReplyScheduler {
      * Sends the reply once all data that it exposes is as durable as required. Also records a rejection in the
      * idempotency session, and releases the connection's later commands.
      */
-    private void complete(PendingReply reply) {
+    private void sendWhenDurable(PendingReply reply) {
         rememberRejection(reply);
         reply.setHoldsLaterCommands(false);
-        if (reply.unreadReplyBudget() != null && reply.exceedsBudget(reply.out().size())) {
+        if (reply.unreadReplyBudget() != null
+                && reply.mustDropForReplyBudget(reply.out().size())) {
             refuseForMemory(reply);
         }
         if (reply.durability().onDisk()) {
             // This does not block: it raises the log position that the reply waits for.
-            access.awaitLastWrite();
+            access.holdRepliesUntilLastWriteSynced();
         }
-        saveAwaitedPosition(reply);
+        endSliceAndSaveAwaitedPosition(reply);
         // Position 0 sends immediately: health and metrics probes must respond even while the log is stalled.
         long position = reply.awaitedPosition != 0 && reply.isProbe() ? 0 : reply.awaitedPosition;
         RequestSpan span = reply.span();
-        if (span != null && position > node.synced()) {
+        if (span != null && position > node.syncedPosition()) {
             span.beginSyncWait();
             syncBarrier.await(position, span::endSyncWait);
         }
-        if (reply.awaitsReplicas()) {
-            new ReplicaAckWait(replicaAckBarrier, reply, access.lastWrite(), position, limits.waitMillisMax())
+        if (reply.needsReplicaAcks()) {
+            new ReplicaAckWait(replicaAckBarrier, reply, access.lastWritePosition(), position, limits.waitMillisMax())
                     .begin(timers);
         } else {
             reply.send(position);
@@ -504,7 +503,7 @@ public final class ReplyScheduler {
      * Queues a request until the log has capacity. If the log has failed or the request cannot wait any longer, fails
      * the request and returns false.
      */
-    private boolean tryAwaitLogCapacity(PendingReply reply, Consumer<PendingReply> resume) {
+    private boolean queueForLogCapacityOrFail(PendingReply reply, Consumer<PendingReply> resume) {
         // A failed log never has capacity again.
         if (node.failure() != null) {
             reply.fail(ErrorCode.STORAGE_FAILED, ErrorCode.STORAGE_FAILED.message());
@@ -525,13 +524,13 @@ public final class ReplyScheduler {
      *
      * @param mustComplete whether the request is a partly applied write, which always waits
      */
-    private boolean tryAwaitShard(
+    private boolean scheduleShardRetryOrFail(
             PendingReply reply, ShardBusyException busy, boolean mustComplete, Consumer<PendingReply> resume) {
         if (!mustComplete && (busy.isOverdue() || access.hasChanged())) {
             fail(reply, busy);
             return false;
         }
-        saveAwaitedPosition(reply);
+        endSliceAndSaveAwaitedPosition(reply);
         if (busy instanceof HistoryMissException) {
             reply.setAwaitingHistory(true);
             busy.whenFree(loop, () -> {
@@ -540,12 +539,12 @@ public final class ReplyScheduler {
             });
             return true;
         }
-        reply.setAwaitingLogCapacity(true);
+        reply.setAwaitingCapacityOrShard(true);
         busy.retry(
                 timers,
                 mustComplete,
                 () -> loop.execute(() -> {
-                    reply.setAwaitingLogCapacity(false);
+                    reply.setAwaitingCapacityOrShard(false);
                     resume.accept(reply);
                 }));
         return true;
@@ -555,14 +554,14 @@ public final class ReplyScheduler {
      * Ends the slice and saves the log position that the reply depends on, because other requests use the accessor
      * before its next slice.
      */
-    private void saveAwaitedPosition(PendingReply reply) {
+    private void endSliceAndSaveAwaitedPosition(PendingReply reply) {
         endSlice();
         reply.awaitedPosition = Math.max(reply.awaitedPosition, access.takeAwaitedPosition());
     }
 
     private void refreshClockUnlessInBatch() {
         if (!inBatch) {
-            access.tick();
+            access.refreshClockAndBudget();
         }
     }
 
@@ -597,7 +596,7 @@ public final class ReplyScheduler {
             }
             reply.fail(error.code(), String.valueOf(error.getMessage()));
             if (error instanceof RetryAfterException retryAfter) {
-                reply.retrySeconds = retryAfter.seconds();
+                reply.retryAfterSeconds = retryAfter.seconds();
             }
         } else {
             try (var _ = RequestLoggingContext.of(reply)) {

@@ -20,7 +20,8 @@ public final class RequestCancellation {
             "Whether the request consumed nothing and failed with CANCELLED. If not, it gets its normal reply.");
 
     // Exempt from rate limits, so that a client that has exhausted its quota can still cancel its waits.
-    public static final CommandSpec CANCEL = ALL.other(Permission.READ, "connection.cancel", "Ends a waiting request.")
+    public static final CommandSpec CANCEL = ALL.declare(
+                    Permission.READ, "connection.cancel", "Ends a waiting request.")
             .takes(REQUEST_ID)
             .returns(CANCELLED)
             .rateLimitedAs(RateLimitClass.FREE);

@@ -50,7 +50,7 @@ final class RequestRouter {
     }
 
     private MemberLinks links() {
-        return Objects.requireNonNull(node.leadership()).links();
+        return Objects.requireNonNull(node.leaderTracker()).links();
     }
 
     /**
@@ -59,11 +59,11 @@ final class RequestRouter {
      */
     void route(PendingReply reply, CommandSpec command) {
         // A standalone server needs no routing.
-        if (node.leadership() == null) {
+        if (node.leaderTracker() == null) {
             return;
         }
         RequestRoute route = reply.route(command);
-        reply.setRunsOnMember(route == RequestRoute.LOCAL || route == RequestRoute.FENCED);
+        reply.setRunsOnNonLeader(route == RequestRoute.LOCAL || route == RequestRoute.FENCED);
         if (route == RequestRoute.FORWARDED) {
             throw new LeaderRequiredException();
         }
@@ -73,14 +73,14 @@ final class RequestRouter {
     }
 
     private void suspendUntilFenced(PendingReply reply) {
-        CompletableFuture<Long> fence = reply.fence(links());
+        CompletableFuture<Long> fence = reply.getOrStartReadFence(links());
         if (!fence.isDone()) {
             throw new HandlerSuspendedException(fence, /* survivesDisconnect= */ false);
         }
         if (fence.isCompletedExceptionally()) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        access.readAt(fence.join());
+        access.setReadTime(fence.join());
     }
 
     /** Whether a long poll has to continue on the leader. */
@@ -88,7 +88,7 @@ final class RequestRouter {
         CommandSpec command = reply.command();
         return node.isNonLeaderMember()
                 && command != null
-                && !reply.runsOnMember()
+                && !reply.runsOnNonLeader()
                 && reply.route(command) == RequestRoute.FORWARDED;
     }
 
@@ -103,7 +103,7 @@ final class RequestRouter {
         // Ask the leader for the prerequisite if there is one. Otherwise, or after too many attempts, forward the whole
         // request. LEADER is a pseudo shard number for this group's leader.
         if (failure instanceof LeaderRequiredException leaderRequired
-                && (leaderRequired.prerequisite == null || reply.runsOnMember())) {
+                && (leaderRequired.prerequisite == null || reply.runsOnNonLeader())) {
             return requestPrerequisite(reply, leaderRequired.prerequisite)
                     || forwardOrFail(reply, ShardGroupTopology.LEADER, leaderRequired);
         }
@@ -170,7 +170,7 @@ final class RequestRouter {
      * is no prerequisite or no attempt left.
      */
     private boolean requestPrerequisite(PendingReply reply, @Nullable Consumer<MemberLink> prerequisite) {
-        if (prerequisite == null || reply.prerequisiteAttempts++ >= PREREQUISITE_ATTEMPTS_MAX) {
+        if (prerequisite == null || reply.leaderWriteAttempts++ >= PREREQUISITE_ATTEMPTS_MAX) {
             return false;
         }
         MemberLink link = links().toLeader();

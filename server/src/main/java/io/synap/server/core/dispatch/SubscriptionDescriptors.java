@@ -10,10 +10,10 @@ public final class SubscriptionDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.CONNECTION);
 
     static final CommandSpec LIST =
-            ALL.other(Permission.READ, "subscription.list", "Lists the subscriptions of the connection.");
+            ALL.declare(Permission.READ, "subscription.list", "Lists the subscriptions of the connection.");
     static final CommandSpec CREDIT =
-            ALL.other(Permission.READ, "subscription.credit", "Grants a subscription credit for more events.");
-    static final CommandSpec CLOSE = ALL.other(Permission.READ, "subscription.close", "Ends a subscription.");
+            ALL.declare(Permission.READ, "subscription.credit", "Grants a subscription credit for more events.");
+    static final CommandSpec CLOSE = ALL.declare(Permission.READ, "subscription.close", "Ends a subscription.");
 
     private SubscriptionDescriptors() {}
 }

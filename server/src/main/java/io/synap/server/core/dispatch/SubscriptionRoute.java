@@ -50,6 +50,6 @@ public record SubscriptionRoute(
     }
 
     public CommandRoute route() {
-        return CommandRoute.get(template).about(about).inDialect(dialect).query(query);
+        return CommandRoute.get(template).withSummary(about).inDialect(dialect).query(query);
     }
 }

@@ -33,7 +33,7 @@ final class WalBackpressureQueue {
             return false;
         }
         waiting.add(new Waiter(reply, resume));
-        reply.setAwaitingLogCapacity(true);
+        reply.setAwaitingCapacityOrShard(true);
         if (!callbackRegistered) {
             callbackRegistered = true;
             access.whenLogSpace(() -> loop.execute(this::drain));
@@ -46,7 +46,7 @@ final class WalBackpressureQueue {
         // Retry each waiter once. Waiters that still find no capacity are queued again, in the same order.
         for (int left = waiting.size(); left > 0; left--) {
             Waiter next = waiting.remove();
-            next.reply().setAwaitingLogCapacity(false);
+            next.reply().setAwaitingCapacityOrShard(false);
             next.resume().accept(next.reply());
         }
     }
@@ -59,7 +59,7 @@ final class WalBackpressureQueue {
             return null;
         }
         waiting.remove();
-        head.reply().setAwaitingLogCapacity(false);
+        head.reply().setAwaitingCapacityOrShard(false);
         return head.reply();
     }
 }

@@ -29,7 +29,7 @@ public final class PersistenceMetrics implements RequestMetricSource {
 
     /** The size of the log on disk, without the space that is reserved for later records. */
     public static long logBytes(NodePersistence persistence) {
-        WalPosition end = persistence.log().storedEnd();
+        WalPosition end = persistence.log().writtenFilePosition();
         long bytes = end.offset();
         long segment = end.segment();
         long size;
@@ -106,7 +106,7 @@ public final class PersistenceMetrics implements RequestMetricSource {
         families.counter(
                 "snapshot_failures_total",
                 "Snapshots that failed.",
-                points -> points.add(nodePersistence.snapshots().failures()));
+                points -> points.add(nodePersistence.snapshots().failedCount()));
         families.gauge(
                 "snapshots_failing",
                 "1 while snapshots fail repeatedly, so that the operation log grows, otherwise 0.",
@@ -118,7 +118,7 @@ public final class PersistenceMetrics implements RequestMetricSource {
         families.counter("storage_operations_total", "Fsyncs of the log, and snapshots.", points -> {
             points.add(fsyncs.count(), "operation", "fsync", "status", "success");
             points.add(nodePersistence.snapshots().completedCount(), "operation", "snapshot", "status", "success");
-            points.add(nodePersistence.snapshots().failures(), "operation", "snapshot", "status", "error");
+            points.add(nodePersistence.snapshots().failedCount(), "operation", "snapshot", "status", "error");
         });
         families.histogram(
                 "storage_operation_duration_seconds",

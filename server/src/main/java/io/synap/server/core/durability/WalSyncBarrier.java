@@ -40,20 +40,20 @@ public final class WalSyncBarrier {
 
     /** Runs the action on this event loop once the position is synced. */
     public void await(long position, Runnable action) {
-        if (waiters.isEmpty() && position <= node.synced()) {
+        if (waiters.isEmpty() && position <= node.syncedPosition()) {
             action.run();
         } else {
             waiters.add(new Waiter(position, action));
             hasWaiters = true;
             // The position may have been synced just before the waiter was added.
-            if (position <= node.synced()) {
+            if (position <= node.syncedPosition()) {
                 eventLoop.execute(this::releaseWaiters);
             }
         }
     }
 
     private void releaseWaiters() {
-        long synced = node.synced();
+        long synced = node.syncedPosition();
         Waiter head = waiters.peek();
         while (head != null && head.position() <= synced) {
             waiters.remove();

@@ -34,7 +34,7 @@ record ConnectResponse(
     /** @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT */
     static ConnectResponse read(JsonObjectReader body, long nowMillis) {
         ObjectNode copy = JsonNodeFactory.instance.objectNode();
-        body.allowOnly(FIELDS).names().forEach(name -> copy.set(name, body.any(name)));
+        body.allowOnly(FIELDS).names().forEach(name -> copy.set(name, body.requireNode(name)));
         String user = body.textOrNull("user");
         if (user != null && (user.isEmpty() || user.length() > USER_CHARS_MAX)) {
             throw JsonObjectReader.invalid("'user' has 1 to " + USER_CHARS_MAX + " characters");

@@ -50,9 +50,9 @@ public final class HookClient {
     private static final int REASON_CHARS_MAX = 256;
 
     /** The keep-alive timeout. It is below the five seconds after which many servers close an idle connection. */
-    private static final int IDLE_SECONDS_MAX = 4;
+    private static final int KEEP_ALIVE_SECONDS = 4;
 
-    private static final int DISCONNECT_BYTES_MAX = 8 << 20;
+    private static final int QUEUED_DISCONNECT_BYTES_MAX = 8 << 20;
 
     /**
      * The maximum number of disconnect hooks in flight. It is small, so that a mass disconnect does not delay the hooks
@@ -82,7 +82,7 @@ public final class HookClient {
     /** The backend address that accepted a connection after its first address failed; null if none was needed. */
     private @Nullable SocketAddress fallbackAddress;
 
-    /** Created by {@link #stop}, and completed when the last session ends or the wait times out; null before. */
+    /** Created by {@link #whenDisconnectHooksFinish}, and completed when the last session ends or the wait times out; null before. */
     private @Nullable Promise<Void> stopped;
 
     /** @param permits limits the in-flight calls that clients wait for, across all event loops */
@@ -141,7 +141,7 @@ public final class HookClient {
      * @param notification the hook request; null if the backend is not notified
      */
     void onDisconnected(@Nullable ObjectNode notification) {
-        if (notification != null && queuedDisconnectBytes >= DISCONNECT_BYTES_MAX) {
+        if (notification != null && queuedDisconnectBytes >= QUEUED_DISCONNECT_BYTES_MAX) {
             metrics.recordCall(HookType.DISCONNECT, "overloaded", 0);
             LOG.warn(
                     "dropped a disconnect hook call: {} calls are already queued for the backend",
@@ -152,7 +152,7 @@ public final class HookClient {
             sendNextDisconnect();
             return;
         }
-        sessionEnded();
+        onSessionEnded();
     }
 
     private void sendNextDisconnect() {
@@ -175,19 +175,19 @@ public final class HookClient {
                     } else {
                         disconnectsRunning--;
                         sendNextDisconnect();
-                        sessionEnded();
+                        onSessionEnded();
                     }
                 });
     }
 
-    private void sessionEnded() {
+    private void onSessionEnded() {
         if (--openSessionCount == 0 && stopped != null) {
             stopped.tryComplete();
         }
     }
 
     /** Completes when all disconnect hooks have finished, or after a timeout. */
-    public Future<Void> stop() {
+    public Future<Void> whenDisconnectHooksFinish() {
         if (openSessionCount == 0) {
             return Future.succeededFuture();
         }
@@ -197,12 +197,12 @@ public final class HookClient {
         return promise.future();
     }
 
-    private HttpClient client() {
+    private HttpClient getOrCreateHttpClient() {
         HttpClient httpClient = client;
         if (httpClient == null) {
             HttpClientOptions options = new HttpClientOptions()
                     .setConnectTimeout(settings.timeoutMillis())
-                    .setKeepAliveTimeout(IDLE_SECONDS_MAX)
+                    .setKeepAliveTimeout(KEEP_ALIVE_SECONDS)
                     .setTcpNoDelay(true);
             new ProxyEnvironment(System.getenv())
                     .proxyFor(URI.create(settings.url()), List.of())
@@ -219,7 +219,7 @@ public final class HookClient {
      * Opens a request. If a direct connection fails, races all resolved addresses of the host, and keeps the winner for
      * later requests.
      */
-    private Future<HttpClientRequest> open(HttpClient httpClient, RequestOptions options) {
+    private Future<HttpClientRequest> openRequestWithFallback(HttpClient httpClient, RequestOptions options) {
         return httpClient.request(options.setServer(fallbackAddress)).recover(failure -> {
             fallbackAddress = null;
             if (hasProxy || !(failure instanceof SocketException)) {
@@ -256,7 +256,7 @@ public final class HookClient {
             context.runOnContext(_ -> {
                 // Create the client before starting the timer, so that class loading does not count against the
                 // backend's timeout.
-                HttpClient httpClient = client();
+                HttpClient httpClient = getOrCreateHttpClient();
                 timeoutTimerId = context.owner()
                         .setTimer(
                                 settings.timeoutMillis(),
@@ -265,7 +265,7 @@ public final class HookClient {
                         .setMethod(HttpMethod.POST)
                         .setAbsoluteURI(settings.url())
                         .setConnectTimeout(2L * settings.timeoutMillis());
-                open(httpClient, options).onComplete(this::send, this::onConnectionError);
+                openRequestWithFallback(httpClient, options).onComplete(this::send, this::onConnectionError);
             });
             return result;
         }
@@ -304,7 +304,7 @@ public final class HookClient {
                 return;
             }
             if (status == 403) {
-                end("refused");
+                cancelTimeoutAndRecord("refused");
                 result.completeExceptionally(new SynapException(ErrorCode.HOOK_REFUSED, refusalReason(responseBody)));
                 return;
             }
@@ -322,7 +322,7 @@ public final class HookClient {
                 fail("its response is not valid", String.valueOf(e.getMessage()));
                 return;
             }
-            end("allowed");
+            cancelTimeoutAndRecord("allowed");
             result.complete(value);
         }
 
@@ -340,7 +340,7 @@ public final class HookClient {
             if (result.isDone()) {
                 return;
             }
-            end("failed");
+            cancelTimeoutAndRecord("failed");
             String message = "the " + hook.text() + " hook of the backend has failed: " + reason;
             LOG.warn("{}{}", message, detail.isEmpty() ? "" : ": " + detail);
             result.completeExceptionally(new SynapException(ErrorCode.HOOK_FAILED, message));
@@ -349,7 +349,7 @@ public final class HookClient {
             }
         }
 
-        private void end(String outcome) {
+        private void cancelTimeoutAndRecord(String outcome) {
             context.owner().cancelTimer(timeoutTimerId);
             metrics.recordCall(hook, outcome, System.nanoTime() - startNanos);
         }

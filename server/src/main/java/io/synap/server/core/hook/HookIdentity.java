@@ -65,7 +65,7 @@ final class HookIdentity implements ClientIdentity {
             EffectivePermissions granted = connectResponse.grants() == null
                     ? upperBound.unguarded()
                     : EffectivePermissions.of(connectResponse.grants(), user())
-                            .within(upperBound.unguarded())
+                            .intersectedWith(upperBound.unguarded())
                             .withInternalNamesProtected(settings.auditRoom());
             cached = new CachedPermissions(
                     upperBound, granted.guardedBy(settings.namespaces(), /* mayBeBackend= */ false));

@@ -224,7 +224,7 @@ public final class HookSession {
      * @throws SynapException INVALID_ARGUMENT if it exceeds the size limit of presence info
      */
     public static @Nullable JsonNode readInfo(JsonObjectReader response) {
-        JsonNode info = response.has("info") ? response.any("info") : null;
+        JsonNode info = response.has("info") ? response.requireNode("info") : null;
         if (info != null && info.toString().getBytes(StandardCharsets.UTF_8).length > INFO_BYTES_MAX) {
             throw JsonObjectReader.invalid("'info' has at most " + INFO_BYTES_MAX + " bytes");
         }

@@ -36,7 +36,7 @@ public final class MetricLabelCache {
         }
         int cacheIndex = cacheIndex(name, length);
         byte[] cached = cachedNames[cacheIndex];
-        if (cached != null && RawMemory.same(name, length, cached)) {
+        if (cached != null && RawMemory.contentEquals(name, length, cached)) {
             return cachedSlots[cacheIndex];
         }
         return find(RawMemory.toArray(name, length), cacheIndex, exists);
@@ -56,7 +56,7 @@ public final class MetricLabelCache {
     }
 
     private int find(byte[] name, int cacheIndex, boolean exists) {
-        String text = BinaryNameEscaper.of(name);
+        String text = BinaryNameEscaper.escape(name);
         int slot = exists ? names.slotOf(text) : names.find(text);
         // Do not cache the shared slot for a missing resource, which may get its own slot once it exists.
         if (exists || slot != BoundedLabelValues.OTHER) {

@@ -40,7 +40,7 @@ final class BatchClock {
 
     private long wallOffsetMillis() {
         if (wallOffsetReadAt != now) {
-            wallOffsetMillis = clock.wallAheadMillis();
+            wallOffsetMillis = clock.currentClientOffsetMillis();
             wallOffsetReadAt = now;
         }
         return wallOffsetMillis;

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key's waiters are <em>being served</em> from the moment it receives data until the head finds nothing or no
  * waiter is left. Non-blocking clients can wait for the end of that phase, so that they do not overtake blocked ones,
- * see {@link #afterServing}.
+ * see {@link #tryDeferUntilWaitersServed}.
  */
 public final class BlockedClientRegistry {
     /** The approximate memory of a wait queue entry, excluding its name. */
@@ -100,7 +100,7 @@ public final class BlockedClientRegistry {
 
         /** The actions to run once the key's waiters have been served; null unless they are being served. */
         @Nullable
-        List<Runnable> afterServing;
+        List<Runnable> deferredActions;
 
         WaitQueue add(WaitQueueEntry entry) {
             link(last, entry);
@@ -144,7 +144,7 @@ public final class BlockedClientRegistry {
     }
 
     /** The number of waiters for names in this shard. */
-    public int count(int shard) {
+    public int waiterCount(int shard) {
         return waiterCountsByShard.get(shard);
     }
 
@@ -195,7 +195,7 @@ public final class BlockedClientRegistry {
     }
 
     /** Wakes the waiters of a name that has data. Called by the engine under the shard's lock. */
-    void ready(int shard, int database, DataTypeStore.Kind kind, byte[] name) {
+    void onDataReady(int shard, int database, DataTypeStore.Kind kind, byte[] name) {
         if (waiterCountsByShard.get(shard) > 0) {
             wake(new WaitQueueKey(kind, Bytes.of(name), shard, database, /* isSortedSet= */ false));
             if (kind == DataTypeStore.Kind.KEY) {
@@ -205,7 +205,7 @@ public final class BlockedClientRegistry {
     }
 
     /** Whether the waiters of any key are being served. */
-    public boolean isServing() {
+    public boolean isServingKeyWaiters() {
         return servingQueueCount.get() > 0;
     }
 
@@ -213,32 +213,32 @@ public final class BlockedClientRegistry {
      * If the key's waiters are being served, returns true and runs the action once afterwards, on any thread. The
      * action must do no more than schedule a task on an event loop.
      */
-    public boolean afterServing(int database, byte[] key, Runnable action) {
+    public boolean tryDeferUntilWaitersServed(int database, byte[] key, Runnable action) {
         boolean[] added = {false};
         // A key has two wait queues: one for list pops (i = 0), and one for sorted set pops (i = 1).
         for (int i = 0; i < 2 && !added[0]; i++) {
             withWaitQueue(
                     new WaitQueueKey(DataTypeStore.Kind.KEY, Bytes.of(key), HashSlots.shardOf(key), database, i > 0),
-                    waitQueue -> added[0] = waitQueue.afterServing != null && waitQueue.afterServing.add(action));
+                    waitQueue -> added[0] = waitQueue.deferredActions != null && waitQueue.deferredActions.add(action));
         }
         return added[0];
     }
 
-    private void beginServing(WaitQueue waitQueue) {
+    private void beginServingAndWakeHead(WaitQueue waitQueue) {
         Waiter first = Objects.requireNonNull(waitQueue.first).waiter;
         // Do not start the serving phase while the head waiter is blocked by a script. Clients that yield to it would
         // otherwise wait for that script too, although it holds none of their keys.
-        if (waitQueue.afterServing == null && !first.isBlockedByScript) {
-            waitQueue.afterServing = new ArrayList<>(0);
+        if (waitQueue.deferredActions == null && !first.isBlockedByScript) {
+            waitQueue.deferredActions = new ArrayList<>(0);
             servingQueueCount.incrementAndGet();
         }
         var _ = first.wake();
     }
 
     private void endServing(WaitQueue waitQueue) {
-        List<Runnable> actions = waitQueue.afterServing;
+        List<Runnable> actions = waitQueue.deferredActions;
         if (actions != null) {
-            waitQueue.afterServing = null;
+            waitQueue.deferredActions = null;
             servingQueueCount.decrementAndGet();
             actions.forEach(Runnable::run);
         }
@@ -254,14 +254,14 @@ public final class BlockedClientRegistry {
     }
 
     /** Wakes the waiters for all keys. */
-    void wakeForKeys() {
+    void wakeKeyWaiters() {
         waitQueues.keySet().stream()
                 .filter(name -> name.kind == DataTypeStore.Kind.KEY)
                 .forEach(this::wake);
     }
 
     /** Wakes the waiters for all rooms. */
-    void wakeForRooms() {
+    void wakeRoomWaiters() {
         waitQueues.keySet().stream()
                 .filter(name -> name.kind == DataTypeStore.Kind.ROOM)
                 .forEach(this::wake);
@@ -270,7 +270,7 @@ public final class BlockedClientRegistry {
     private void wake(WaitQueueKey name) {
         switch (name.kind) {
             case QUEUE -> withWaitQueue(name, waitQueue -> wakeOne(waitQueue.first));
-            case KEY -> withWaitQueue(name, this::beginServing);
+            case KEY -> withWaitQueue(name, this::beginServingAndWakeHead);
             default -> withWaitQueue(name, waitQueue -> wakeEach(waitQueue.first));
         }
     }
@@ -350,7 +350,7 @@ public final class BlockedClientRegistry {
                 }
             } catch (ShardBusyException e) {
                 isBlockedByScript = true;
-                if (markWoken()) {
+                if (tryMarkWoken()) {
                     e.whenFree(loop, this::run);
                 }
                 return false;
@@ -381,12 +381,12 @@ public final class BlockedClientRegistry {
         }
 
         /** Schedules an attempt for a later iteration of the event loop. */
-        public void trySoon() {
+        public void scheduleAttempt() {
             var _ = wake();
         }
 
         /** Whether this waiter is at the head of the wait queue of the name with this index. */
-        public boolean isFirst(int index) {
+        public boolean isAtHead(int index) {
             WaitQueueEntry entry = entries.get(index);
             boolean[] first = {false};
             BlockedClientRegistry.this.withWaitQueue(entry.name, waitQueue -> first[0] = entry.previous == null);
@@ -396,18 +396,18 @@ public final class BlockedClientRegistry {
         /** Stops waiting; has no effect the second time. */
         public void cancel() {
             if (!ended) {
-                end();
+                removeAndWakeNext();
             }
         }
 
-        private void end() {
+        private void removeAndWakeNext() {
             ended = true;
             remove(this);
             // Wake the next waiter: more messages may be ready, or this waiter was woken for a message that it did not
             // take.
             for (WaitQueueEntry entry : entries) {
                 WaitQueueKey name = entry.name;
-                if (name.kind == DataTypeStore.Kind.QUEUE && count(name.shard) > 0) {
+                if (name.kind == DataTypeStore.Kind.QUEUE && waiterCount(name.shard) > 0) {
                     BlockedClientRegistry.this.wake(name);
                 }
             }
@@ -415,14 +415,14 @@ public final class BlockedClientRegistry {
 
         /** Schedules an attempt on the loop; returns false if one is scheduled already. Thread-safe. */
         private boolean wake() {
-            boolean isNewlyScheduled = markWoken();
+            boolean isNewlyScheduled = tryMarkWoken();
             if (isNewlyScheduled) {
                 loop.execute(this::run);
             }
             return isNewlyScheduled;
         }
 
-        private synchronized boolean markWoken() {
+        private synchronized boolean tryMarkWoken() {
             boolean isNewlyScheduled = !woken;
             woken = true;
             return isNewlyScheduled;

@@ -70,11 +70,11 @@ public final class ConnectionLimit {
      * to its own leader, and to the leader of each other shard group.
      */
     private static int filesPerClient(DataNode node) {
-        if (node.leadership() == null) {
+        if (node.leaderTracker() == null) {
             return 1;
         }
         return (node.role() == ReplicationRole.PRIMARY ? 1 : 2)
-                + node.groups().others().size();
+                + node.groups().otherGroups().size();
     }
 
     /** Counts the end of a connection. */

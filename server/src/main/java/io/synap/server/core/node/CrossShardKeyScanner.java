@@ -59,7 +59,7 @@ public final class CrossShardKeyScanner {
         Shard shard = node.shard(index);
         long shardCursor = 0;
         if (shard.isServed()) {
-            access.acquire(shard);
+            access.lockShard(shard);
             try {
                 shardCursor = cursor >>> SHARD_BITS;
                 if ((shardCursor & ROOM_PHASE_FLAG) != 0) {
@@ -96,7 +96,7 @@ public final class CrossShardKeyScanner {
         long number = from;
         for (int left = Math.max(1, countHint); left > 0 && number < end; number++) {
             StreamRoom room = rooms.byNumber(access.database(), number);
-            if (room != null && access.rooms().isKey(room)) {
+            if (room != null && access.rooms().isVisibleAsKey(room)) {
                 visitor.accept(room);
                 left--;
             }
@@ -107,7 +107,7 @@ public final class CrossShardKeyScanner {
     private @Nullable StreamRoom randomRoom(ShardRoomIndex rooms, long random) {
         for (int i = 0; i < rooms.numberEnd(); i++) {
             StreamRoom room = rooms.byNumber(access.database(), Math.floorMod(random + i, rooms.numberEnd()));
-            if (room != null && access.rooms().isKey(room)) {
+            if (room != null && access.rooms().isVisibleAsKey(room)) {
                 return room;
             }
         }
@@ -116,7 +116,7 @@ public final class CrossShardKeyScanner {
 
     /** Runs a read while all shards of this group are locked. */
     public void atomically(Runnable read) {
-        access.lockAny(node.groups().servedShards());
+        access.beginWithoutOwnershipCheck(node.groups().servedShards());
         try {
             read.run();
         } finally {
@@ -129,7 +129,7 @@ public final class CrossShardKeyScanner {
      * many keys.
      */
     public boolean atomicallyIfFew(Runnable read) {
-        access.lockAny(node.groups().servedShards());
+        access.beginWithoutOwnershipCheck(node.groups().servedShards());
         try {
             int database = access.database();
             long keys = node.engine().keyCount(database) + node.internalRooms().userRoomCount(database);
@@ -151,7 +151,7 @@ public final class CrossShardKeyScanner {
         // Open each shard, so that the reply waits until the counted writes are durable.
         long sum = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            sum += access.openAt(index).databases().liveKeyCount(access.database(), access.now());
+            sum += access.openShardOrPlaceholder(index).databases().liveKeyCount(access.database(), access.now());
             access.close();
         }
         return sum;
@@ -178,9 +178,9 @@ public final class CrossShardKeyScanner {
             if (!shard.isServed()) {
                 continue;
             }
-            access.acquire(shard);
+            access.lockShard(shard);
             try {
-                long entryAddress = shard.scanner().random(random, access.now());
+                long entryAddress = shard.scanner().randomEntry(random, access.now());
                 long rooms = roomCount(shard);
                 long total = rooms + shard.databases().keyCount(access.database());
                 // Choose a room with a probability equal to the rooms' share of the shard's entries, or always if no

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * The data plane of one server. It joins the {@link StorageEngine} with the write-ahead log, the memory budget, the
  * clock and the replication role, and holds node-wide registries such as that of blocked clients.
  *
- * <p>Thread-safe. Each thread reads and writes data through its own {@link ShardAccessor} from {@link #newAccess}. Data
+ * <p>Thread-safe. Each thread reads and writes data through its own {@link ShardAccessor} from {@link #newAccessor}. Data
  * changes in one of two ways, depending on the {@link ReplicationRole}:
  *
  * <ul>
@@ -54,10 +54,10 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>A write is visible in memory before it is durable. The node therefore tracks the last log position of each shard.
- * Where replies must wait for an fsync or a Raft commit, they are held until {@link #synced} reaches that position. A
+ * Where replies must wait for an fsync or a Raft commit, they are held until {@link #syncedPosition} reaches that position. A
  * role change locks all shards, so no operation spans two roles.
  *
- * <p>The node is fail-stop. If applying or logging an operation fails, memory and log may differ, so {@link #fault}
+ * <p>The node is fail-stop. If applying or logging an operation fails, memory and log may differ, so {@link #failStop}
  * makes all further writes fail with STORAGE_FAILED and runs the failure action.
  */
 public final class DataNode {
@@ -81,7 +81,7 @@ public final class DataNode {
     private final RandomGenerator random;
     private final LongAdder evictedKeys = new LongAdder();
     private final Shard[] shards = new Shard[HashSlots.SHARDS];
-    private final BlockedClientRegistry waiters = new BlockedClientRegistry(this::hasReady);
+    private final BlockedClientRegistry waiters = new BlockedClientRegistry(this::hasReadyMessage);
     private final KeyspaceNotificationQueue notifications = new KeyspaceNotificationQueue();
     /** Records the keyspace notifications of {@link #replay}. */
     private final KeyspaceNotificationRecorder replayNotifications = new KeyspaceNotificationRecorder(notifications);
@@ -95,9 +95,9 @@ public final class DataNode {
     /** The last log position of each shard; written under the shard's lock. */
     private final long[] appendedPositions = new long[HashSlots.SHARDS * POSITION_STRIDE];
 
-    private final List<ServingListener> servingListeners = new CopyOnWriteArrayList<>();
+    private final List<RoleOrPlacementListener> roleOrPlacementListeners = new CopyOnWriteArrayList<>();
 
-    private record ServingListener(int shard, Runnable action) {}
+    private record RoleOrPlacementListener(int shard, Runnable action) {}
 
     private volatile @Nullable ReplicaRegistry replicas;
     private volatile @Nullable LeaderTracker leadership;
@@ -131,7 +131,7 @@ public final class DataNode {
         for (int i = 0; i < shards.length; i++) {
             shards[i] = engine.shard(i);
         }
-        engine.onReady(this::onEngineNotification);
+        engine.setReadinessListener(this::onEngineNotification);
     }
 
     /** Creates a node for a clock that is never adjusted. */
@@ -146,7 +146,7 @@ public final class DataNode {
     }
 
     /** Creates an accessor, to be used by one thread only. */
-    public synchronized ShardAccessor newAccess() {
+    public synchronized ShardAccessor newAccessor() {
         RandomGenerator accessorRandom = newRandom();
         return new ShardAccessor(
                 this, new WriteAdmissionControl(this, new KeyEvictor(this, accessorRandom, evictedKeys)));
@@ -156,8 +156,8 @@ public final class DataNode {
      * Creates an accessor that only reads metrics. It does not wait for a script that holds a shard, and may see the
      * script's partial writes.
      */
-    public ShardAccessor newAccessForMetrics() {
-        ShardAccessor access = newAccess();
+    public ShardAccessor newMetricsAccessor() {
+        ShardAccessor access = newAccessor();
         access.isMetricsReader = true;
         return access;
     }
@@ -167,7 +167,7 @@ public final class DataNode {
         return new SplittableRandom(random.nextLong());
     }
 
-    /** The role of the node. A node is a primary until {@link #become} says otherwise. */
+    /** The role of the node. A node is a primary until {@link #changeRole} says otherwise. */
     public ReplicationRole role() {
         return role.get();
     }
@@ -182,23 +182,23 @@ public final class DataNode {
      *
      * @throws IllegalStateException if the node cannot take this role
      */
-    public void become(ReplicationRole next) {
-        become(next, newAccess());
+    public void changeRole(ReplicationRole next) {
+        changeRole(next, newAccessor());
     }
 
-    /** As {@link #become(ReplicationRole)}, but returns false instead of waiting for a long script. */
-    public boolean tryBecome(ReplicationRole next) {
-        ShardAccessor access = newAccess();
+    /** As {@link #changeRole(ReplicationRole)}, but returns false instead of waiting for a long script. */
+    public boolean tryChangeRole(ReplicationRole next) {
+        ShardAccessor access = newAccessor();
         access.mayBlock = false;
         try {
-            become(next, access);
+            changeRole(next, access);
             return true;
         } catch (ShardBusyException e) {
             return false;
         }
     }
 
-    private void become(ReplicationRole next, ShardAccessor access) {
+    private void changeRole(ReplicationRole next, ShardAccessor access) {
         OperationWriter writer = new OperationWriter();
         try {
             long resumeSessionsOperation = next == ReplicationRole.PRIMARY
@@ -209,27 +209,27 @@ public final class DataNode {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);
         }
-        if (leadership() == null) {
+        if (leaderTracker() == null) {
             // Wake blocked pops, so that a node that became a replica refuses them. A cluster member forwards them to
             // the next leader instead.
-            waiters.wakeForKeys();
+            waiters.wakeKeyWaiters();
         }
         keyChanges.allChanged();
-        servingListeners.forEach(servingListener -> servingListener.action().run());
+        roleOrPlacementListeners.forEach(listener -> listener.action().run());
     }
 
     /**
      * Adds a listener for changes of the node's role or of the shard's placement (its owning shard group and migration
      * state). The listener must not block.
      */
-    public void onServingChange(int shard, Runnable action) {
-        servingListeners.add(new ServingListener(shard, action));
+    public void onRoleOrPlacementChange(int shard, Runnable action) {
+        roleOrPlacementListeners.add(new RoleOrPlacementListener(shard, action));
     }
 
     /** Adds a listener that runs after each role change, before the next one. It must not block. */
     public void onRoleChange(Runnable action) {
         // -1 matches no shard, so only role changes trigger the listener.
-        onServingChange(-1, action);
+        onRoleOrPlacementChange(-1, action);
     }
 
     /**
@@ -244,7 +244,7 @@ public final class DataNode {
             shardMask |= 1L << record.shard(i);
             long operation = record.operation(i);
             if (EncodedOperation.type(operation) == OperationType.DELETE
-                    && EncodedOperation.has(operation, OperationFlags.EVICTED)) {
+                    && EncodedOperation.hasFlag(operation, OperationFlags.EVICTED)) {
                 evictedKeys.increment();
             }
         }
@@ -256,13 +256,13 @@ public final class DataNode {
                 keyChanges.onApplied(record.shard(i), record.operation(i));
             }
             long position = Objects.requireNonNull(log).appendReplayed(record);
-            replayNotifications.commit(repliesAwaitSync ? position : 0);
+            replayNotifications.enqueueBuffered(repliesAwaitSync ? position : 0);
             for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
                 setAppendedPosition(Long.numberOfTrailingZeros(remaining), position);
             }
         } catch (Throwable e) {
             // The state is undefined: a part of the record may have been applied.
-            throw fault(e);
+            throw failStop(e);
         } finally {
             replayLocks.release();
         }
@@ -270,17 +270,17 @@ public final class DataNode {
     }
 
     /** The primary's client address as HOST:PORT; null if this node is the primary, or if the address is unknown. */
-    public @Nullable String primary() {
+    public @Nullable String primaryAddress() {
         return role.primary();
     }
 
-    /** Sets the address that refused clients are redirected to, see {@link #primary}. */
+    /** Sets the address that refused clients are redirected to, see {@link #primaryAddress}. */
     public void setPrimaryAddress(@Nullable String clientAddress) {
         role.setPrimary(clientAddress);
     }
 
     /** The tracker of the cluster's leader; null if this node is not a cluster member. */
-    public @Nullable LeaderTracker leadership() {
+    public @Nullable LeaderTracker leaderTracker() {
         return leadership;
     }
 
@@ -295,7 +295,7 @@ public final class DataNode {
     }
 
     /** Makes this node a member of a cluster, before clients are served. */
-    public void joinCluster(LeaderTracker leaderTracker) {
+    public void setLeaderTracker(LeaderTracker leaderTracker) {
         leadership = leaderTracker;
     }
 
@@ -342,9 +342,9 @@ public final class DataNode {
             waiters.wakeAll(shard);
         } else if (kind == DataTypeStore.Kind.SHARD) {
             groups.onPlacementChange(shard);
-            servingListeners.stream()
-                    .filter(servingListener -> servingListener.shard() == shard)
-                    .forEach(servingListener -> servingListener.action().run());
+            roleOrPlacementListeners.stream()
+                    .filter(listener -> listener.shard() == shard)
+                    .forEach(listener -> listener.action().run());
             ShardPlacement placement = shards[shard].placement();
             if (placement.state() == ShardPlacement.State.AWAY || placement.isSuperseded()) {
                 // The shard has migrated away, or another group has taken it over. Wake the blocked clients, so that
@@ -352,11 +352,11 @@ public final class DataNode {
                 waiters.wakeAll(shard);
             }
         } else {
-            waiters.ready(shard, shards[shard].selectedDatabase(), kind, name);
+            waiters.onDataReady(shard, shards[shard].selectedDatabase(), kind, name);
         }
     }
 
-    private boolean hasReady(int index, byte[] queue) {
+    private boolean hasReadyMessage(int index, byte[] queue) {
         Shard shard = shards[index];
         shard.lockForInspection();
         try {
@@ -392,7 +392,7 @@ public final class DataNode {
     }
 
     /** Makes a room read-only for clients. Only one room can be reserved; it holds the audit log. */
-    public void reserveRoom(byte[] name) {
+    public void reserveAuditRoom(byte[] name) {
         internalRooms.reserve(name);
     }
 
@@ -424,8 +424,8 @@ public final class DataNode {
     }
 
     /** The wall clock. */
-    public Clock clock() {
-        return time.wall();
+    public Clock wallClock() {
+        return time.clientClock();
     }
 
     /** The number of evicted keys since the start; a replica counts those that its primary has evicted. */
@@ -434,7 +434,7 @@ public final class DataNode {
     }
 
     /** The log position up to which everything is synced; the maximum without a log. */
-    public long synced() {
+    public long syncedPosition() {
         return log == null ? Long.MAX_VALUE : log.synced();
     }
 
@@ -442,7 +442,7 @@ public final class DataNode {
      * Returns the per-shard write sequence numbers from which a change feed client can resume: the applied ones, or in
      * a cluster the committed ones.
      */
-    public ShardSequenceVector sequences() {
+    public ShardSequenceVector resumableSequences() {
         ShardSequenceVector committed = log == null ? null : log.sequences();
         return committed != null ? committed : ShardSequenceVector.applied(engine);
     }
@@ -471,7 +471,7 @@ public final class DataNode {
      * Stops the node after a storage failure, so that nothing more is acknowledged. Returns the STORAGE_FAILED error to
      * throw.
      */
-    public SynapException fault(Throwable reason) {
+    public SynapException failStop(Throwable reason) {
         if (failure.compareAndSet(null, reason)) {
             role.fail();
             LOG.error("the node stops: {}", reason.getMessage(), reason);
@@ -488,12 +488,12 @@ public final class DataNode {
     /**
      * The error with which writes are refused: STORAGE_FAILED, READ_ONLY or STARTING; null if the node accepts writes.
      */
-    public @Nullable SynapException refusal() {
+    public @Nullable SynapException writeRefusal() {
         return role.refusal();
     }
 
-    /** @throws SynapException as {@link #refusal} */
-    void ensureServing() {
+    /** @throws SynapException as {@link #writeRefusal} */
+    void requireWritableRole() {
         SynapException refusal = role.refusal();
         if (refusal != null) {
             throw refusal;
@@ -501,7 +501,7 @@ public final class DataNode {
     }
 
     /** Whether the node may write. */
-    boolean isServing() {
+    boolean acceptsWrites() {
         return role.acceptsWrites();
     }
 
@@ -524,7 +524,7 @@ public final class DataNode {
     }
 
     static int shardIndex(long operation) {
-        return HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        return HashSlots.shardOf(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
     }
 
     void setAppendedPosition(int shard, long position) {

@@ -40,7 +40,7 @@ final class ExpiryOperationBuilder implements OperationResultSink {
     /** Starts a step with a maximum number of items, whose keys are all in one database; returns the operation to apply. */
     long beginOperation(long itemsMax, int keyDatabase) {
         database = keyDatabase;
-        buffer.shrinkTo(NAMES_BYTES_MAX);
+        buffer.releaseIfLargerThan(NAMES_BYTES_MAX);
         used = PREFIX_BYTES;
         return encode(itemsMax);
     }
@@ -48,7 +48,7 @@ final class ExpiryOperationBuilder implements OperationResultSink {
     @Override
     public void value(long entry) {
         int length = KeyValueEntry.keyLength(entry);
-        long address = buffer.ensure(used + LENGTH_BYTES + (long) length, used) + used;
+        long address = buffer.ensureCapacity(used + LENGTH_BYTES + (long) length, used) + used;
         RawMemory.putShort(address, (short) length);
         RawMemory.copy(KeyValueEntry.key(entry), address + LENGTH_BYTES, length);
         used += LENGTH_BYTES + length;

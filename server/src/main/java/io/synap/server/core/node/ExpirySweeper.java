@@ -67,12 +67,12 @@ public final class ExpirySweeper implements AutoCloseable {
     }
 
     private void run() {
-        ShardAccessor access = node.newAccess();
+        ShardAccessor access = node.newAccessor();
         long lastReclaimMillis = 0;
         while (!closed && node.failure() == null) {
             node.time().checkAndPersist();
             node.idleDetector.beginRound();
-            access.tick();
+            access.refreshClockAndBudget();
             if (node.time().steadyMillis() - lastReclaimMillis >= RECLAIM_INTERVAL_MILLIS) {
                 Arrays.fill(cachedDeadlines, 0);
                 // If more memory is left to release, backdate the timestamp so that the next reclaim is due after the
@@ -132,20 +132,20 @@ public final class ExpirySweeper implements AutoCloseable {
             // in a transaction of its own.
             long processed = isRoomDue
                     ? removeRoom(access, index)
-                    : access.advance(index, batchSize).number();
+                    : access.expireDueItems(index, batchSize).number();
             if (processed == 0) {
                 return false;
             }
             expired.add(processed);
             // Let threads that wait for the shard's lock run before the next step.
-            node.shard(index).locking().yieldToParked();
+            node.shard(index).shardLock().yieldToParked();
         }
         return true;
     }
 
     private static int removeRoom(ShardAccessor access, int index) {
         try {
-            return access.rooms().removeExpired(index) ? 1 : 0;
+            return access.rooms().removeFirstExpiredRoom(index) ? 1 : 0;
         } catch (SynapException e) {
             // A shard is busy or has migrated, or the node no longer accepts writes. The next round retries.
             return 0;
@@ -158,7 +158,7 @@ public final class ExpirySweeper implements AutoCloseable {
      */
     private boolean isDue(int index, long now) {
         Shard shard = node.shard(index);
-        if (!shard.isServed() || !shard.locking().lockUnless(ShardLock.LONG)) {
+        if (!shard.isServed() || !shard.shardLock().lockUnless(ShardLock.LONG)) {
             return false;
         }
         try {

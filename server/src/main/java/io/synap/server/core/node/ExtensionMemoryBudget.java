@@ -104,16 +104,16 @@ public final class ExtensionMemoryBudget {
         return evictions.sum();
     }
 
-    private long backlogShare() {
+    private long backlogShareBytes() {
         return bytesMax() / 8;
     }
 
-    private long jobShare() {
+    private long jobShareBytes() {
         return bytesMax() / 4;
     }
 
-    private long dataShare() {
-        return bytesMax() - backlogShare() - jobShare();
+    private long dataShareBytes() {
+        return bytesMax() - backlogShareBytes() - jobShareBytes();
     }
 
     private long projectCeiling(Entry entry) {
@@ -127,16 +127,16 @@ public final class ExtensionMemoryBudget {
      * Whether this budget applies to an operation on a room or queue. The built-in benchmark is exempt, because it
      * checks the memory itself.
      */
-    static boolean covers(long operation) {
-        return startsWith(operation, PREFIX)
-                && !startsWith(operation, BENCHMARK_PREFIX)
+    static boolean appliesTo(long operation) {
+        return keyStartsWith(operation, PREFIX)
+                && !keyStartsWith(operation, BENCHMARK_PREFIX)
                 && (EncodedOperation.database(operation) == 0
                         || EncodedOperation.type(operation) == OperationType.QUEUE_PUBLISH);
     }
 
-    private static boolean startsWith(long operation, byte[] prefix) {
+    private static boolean keyStartsWith(long operation, byte[] prefix) {
         return EncodedOperation.keyLength(operation) >= prefix.length
-                && RawMemory.same(EncodedOperation.key(operation), prefix.length, prefix);
+                && RawMemory.contentEquals(EncodedOperation.keyAddress(operation), prefix.length, prefix);
     }
 
     public long usedBytes(DataNode node) {
@@ -173,38 +173,38 @@ public final class ExtensionMemoryBudget {
             // A backlog may grow until it equals the free part of the share. Each added byte also shrinks that part,
             // hence the division by 2. Only 7/8 of the share is offered, so that backpressure starts before the hard
             // limit.
-            case BACKLOG -> (backlogShare() / 8 * 7 - totals.of(Kind.BACKLOG) - entry.bytes) / 2;
+            case BACKLOG -> (backlogShareBytes() / 8 * 7 - totals.of(Kind.BACKLOG) - entry.bytes) / 2;
             // The same rule as for backlogs, with a guaranteed minimum for built-in queues.
             case JOB_QUEUE ->
                 Math.max(
-                        (jobShare() - totals.jobs() - entry.bytes) / 2,
+                        (jobShareBytes() - totals.jobs() - entry.bytes) / 2,
                         BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
             // The ledger may use half of the job share.
-            case JOB_LEDGER -> jobShare() / 2 - entry.bytes;
+            case JOB_LEDGER -> jobShareBytes() / 2 - entry.bytes;
             // Patterns may use at most half of their project's ceiling, and no more than is still free within 3/4 of
             // the data share.
             case PATTERNS ->
-                Math.min(projectCeiling(entry) / 2, dataShare() / 4 * 3 - totals.of(Kind.PATTERNS)) - entry.bytes;
+                Math.min(projectCeiling(entry) / 2, dataShareBytes() / 4 * 3 - totals.of(Kind.PATTERNS)) - entry.bytes;
             case EVICTABLE, PINNED ->
-                Math.min(dataShare() - totals.data(), projectCeiling(entry) - entry.projectTotals.data());
+                Math.min(dataShareBytes() - totals.data(), projectCeiling(entry) - entry.projectTotals.data());
         };
     }
 
     /**
-     * Admits an operation that the budget {@link #covers}, evicting old records if necessary.
+     * Admits an operation to which the budget {@linkplain #appliesTo applies}, evicting old records if necessary.
      *
      * @return the overdraft of the operation
      * @throws SynapException OUT_OF_MEMORY, QUEUE_FULL, TOO_MANY_REQUESTS
      */
-    long admit(long operation, DataNode node, KeyEvictor evictor, ShardAccessor access) {
+    long admitAndGetOverdraft(long operation, DataNode node, KeyEvictor evictor, ShardAccessor access) {
         Shard shard = node.shard(EXTENSION_SHARD);
-        long nameAddress = EncodedOperation.key(operation);
+        long nameAddress = EncodedOperation.keyAddress(operation);
         int length = EncodedOperation.keyLength(operation);
         long growth;
         long overdraft;
         Entry entry;
         ExtensionMemoryUsage currentUsage;
-        access.acquire(shard);
+        access.lockShard(shard);
         try {
             growth = shard.growth(operation, access.now());
             shard.selectDatabase(0);
@@ -226,7 +226,8 @@ public final class ExtensionMemoryBudget {
             boolean isControlEvent = room != null
                     && entry.kind == Kind.BACKLOG
                     && EncodedOperation.valueLength(operation) <= SMALL_WRITE_BYTES_MAX
-                    && shard.streams().lacksField(operation, StreamEventFieldFormat.SOURCE, access.now());
+                    && shard.streams()
+                            .isSingleEventWithoutField(operation, StreamEventFieldFormat.SOURCE, access.now());
             overdraft = checkSharesAndGetOverdraft(currentUsage.totals, entry, room != null, isControlEvent);
             if (entry.has(ExtensionStorageFlag.URGENT_QUEUE)
                     && EncodedOperation.type(operation) == OperationType.QUEUE_PUBLISH) {
@@ -243,7 +244,7 @@ public final class ExtensionMemoryBudget {
             // Evict twice the growth, so that the usage converges on a limit that was lowered.
             long bytesToFree = 2 * growth;
             for (int i = 0; i < EVICTIONS_PER_WRITE_MAX && bytesToFree > 0; i++) {
-                long freed = evict(currentUsage.totals, entry, bytesToFree, shard, evictor, access);
+                long freed = sealOrTrimLargestRoom(currentUsage.totals, entry, bytesToFree, shard, evictor, access);
                 bytesToFree = freed == 0 ? 0 : bytesToFree - freed;
             }
         }
@@ -264,19 +265,20 @@ public final class ExtensionMemoryBudget {
             return reserveBytes();
         }
         // This is the hard limit. Backpressure stops senders earlier, but several can pass that check concurrently.
-        if (entry.kind == Kind.BACKLOG && totals.of(Kind.BACKLOG) > backlogShare()) {
-            throw refusal(
+        if (entry.kind == Kind.BACKLOG && totals.of(Kind.BACKLOG) > backlogShareBytes()) {
+            throw recordRefusal(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "unprocessed lines fill their share of logs.stored_bytes_max; retry later");
         }
         if (entry.kind == Kind.JOB_QUEUE && freeBytes(totals, entry) <= 0) {
-            throw refusal(ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
+            throw recordRefusal(
+                    ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
         }
         if (isControlEvent) {
             return UNLIMITED;
         }
         if (!entry.has(ExtensionStorageFlag.JOB_SHARE)) {
-            checkPinned(totals, entry);
+            checkNonEvictableLimits(totals, entry);
         }
         return 0;
     }
@@ -286,26 +288,26 @@ public final class ExtensionMemoryBudget {
      * fractions are staggered, so that writes stop in this order: patterns at 6/8, incoming lines and evictable data at
      * 7/8, and everything else at 8/8.
      */
-    private void checkPinned(ExtensionMemoryUsage.Totals totals, Entry entry) {
+    private void checkNonEvictableLimits(ExtensionMemoryUsage.Totals totals, Entry entry) {
         int thresholdEighths = switch (entry.kind) {
             case PATTERNS -> 6;
             case BACKLOG, EVICTABLE -> 7;
             case PINNED, JOB_QUEUE, JOB_LEDGER -> 8;
         };
         if (entry.projectTotals.pinned() >= projectCeiling(entry) / 8 * thresholdEighths) {
-            throw refusal(
+            throw recordRefusal(
                     ErrorCode.OUT_OF_MEMORY,
                     "the project has reached logs.project_bytes_max or logs.project_ceilings; set its retention_bytes,"
                             + " or delete data");
         }
-        if (totals.pinned() >= dataShare() / 8 * thresholdEighths) {
-            throw refusal(
+        if (totals.pinned() >= dataShareBytes() / 8 * thresholdEighths) {
+            throw recordRefusal(
                     ErrorCode.OUT_OF_MEMORY,
                     "projects fill their share of logs.stored_bytes_max; set their retention_bytes, or delete data");
         }
     }
 
-    private static SynapException refusal(ErrorCode code, String message) {
+    private static SynapException recordRefusal(ErrorCode code, String message) {
         return LimitHitCounter.LOGS_STORED.recordRefusal(new SynapException(code, message));
     }
 
@@ -314,7 +316,7 @@ public final class ExtensionMemoryBudget {
      * projects if they exceed the data share. A room with tiered storage is sealed (old events move to disk); any other
      * is trimmed. Returns the freed bytes.
      */
-    private long evict(
+    private long sealOrTrimLargestRoom(
             ExtensionMemoryUsage.Totals totals,
             Entry growingEntry,
             long bytesToFree,
@@ -324,10 +326,10 @@ public final class ExtensionMemoryBudget {
         Bytes name;
         long keptBytes;
         long freed;
-        access.acquire(shard);
+        access.lockShard(shard);
         try {
             long projectExcess = growingEntry.projectTotals.data() - projectCeiling(growingEntry);
-            long excess = projectExcess > 0 ? projectExcess : totals.data() - dataShare();
+            long excess = projectExcess > 0 ? projectExcess : totals.data() - dataShareBytes();
             Entry victim = excess <= 0
                     ? null
                     : (projectExcess > 0 ? growingEntry.projectTotals : totals)
@@ -346,7 +348,7 @@ public final class ExtensionMemoryBudget {
                 // This room has tiered storage. A trim would remove its oldest events, which are already on disk, so
                 // seal instead.
                 NodeHistory history = access.history();
-                access.ensureLogSpace();
+                access.requireLogSpace();
                 long sealed =
                         shard.isServed() && history.canSeal() ? history.sealer().seal(shard, room, 0, access) : 0;
                 victim.add(-sealed);

@@ -132,12 +132,12 @@ final class ExtensionMemoryUsage {
     /** Scans the shard, which must have database 0 selected. */
     ExtensionMemoryUsage(Shard shard) {
         byte[] prefix = ReservedNames.PREFIX.getBytes(StandardCharsets.ISO_8859_1);
-        for (StreamRoom room : shard.streams().after(prefix)) {
+        for (StreamRoom room : shard.streams().roomsAfter(prefix)) {
             if (!addIfReserved(room.name(), room.unsealedBytes() + room.outlineBytes(), room)) {
                 break;
             }
         }
-        for (Queue queue : shard.queues().after(prefix)) {
+        for (Queue queue : shard.queues().queuesAfter(prefix)) {
             if (!addIfReserved(queue.name(), queue.usedBytes(), null)) {
                 break;
             }

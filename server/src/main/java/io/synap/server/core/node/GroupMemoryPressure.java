@@ -4,7 +4,7 @@ import io.synap.engine.stream.ShardStreamStore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Decides when shared consumer groups are {@linkplain ShardStreamStore#throttle throttled}. Thread-safe.
+ * Decides when shared consumer groups are {@linkplain ShardStreamStore#throttleAndAdmit throttled}. Thread-safe.
  *
  * <p>Full memory must not stop a group, because acknowledgements may be the only way to free memory. But every
  * group can have every event pending, so the growth of pending entries above the limits needs a bound.
@@ -43,7 +43,7 @@ final class GroupMemoryPressure {
         // of all rooms.
         boolean isActive = -free > (wasActive ? excessMax / 2 : excessMax);
         if (isActive != wasActive && transitions.compareAndSet(before, before + 1) && wasActive) {
-            node.waiters().wakeForRooms();
+            node.waiters().wakeRoomWaiters();
         }
         long after = transitions.get();
         return after % 2 != 0 ? after : 0;

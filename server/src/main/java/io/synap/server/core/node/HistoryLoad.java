@@ -32,7 +32,7 @@ public final class HistoryLoad implements AutoCloseable {
         this.timeoutMillis = timeoutMillis;
         this.attempts = attempts;
 
-        var _ = store.load(ranges).whenComplete((pin, failure) -> {
+        var _ = store.loadAndPin(ranges).whenComplete((pin, failure) -> {
             isReading = false;
             if (failure != null) {
                 pinFuture.completeExceptionally(failure instanceof CompletionException ? failure.getCause() : failure);

@@ -25,7 +25,7 @@ public final class HistoryMissException extends ShardBusyException {
 
     /**
      * Starts the load, for a caller without an event loop. The caller must pass the result to
-     * {@link HistoryReader#retry}, or close it.
+     * {@link HistoryReader#retryAfterLoad}, or close it.
      */
     public HistoryLoad load() {
         return reader.startLoad(ranges, attempts);
@@ -54,7 +54,7 @@ public final class HistoryMissException extends ShardBusyException {
         HistoryLoad load = load();
         var _ = load.ended().thenRun(() -> {
             try {
-                loop.execute(() -> reader.retry(load, action));
+                loop.execute(() -> reader.retryAfterLoad(load, action));
             } catch (RejectedExecutionException e) {
                 load.close();
             }

@@ -60,7 +60,7 @@ public final class HistoryReader {
     /** Whether a command has begun since the current retry started. */
     private boolean hasBegunCommand;
 
-    private LateMiss lateMiss = LateMiss.FAIL;
+    private LateMiss lateMissPolicy = LateMiss.FAIL;
 
     /**
      * Whether a transaction has received the error of {@link #retryLoad}. Its remaining commands get the error too;
@@ -68,16 +68,16 @@ public final class HistoryReader {
      */
     private boolean hasReportedFailure;
 
-    /** The ranges that {@link #plan} has collected. */
-    private final List<HistoryFileRange> plannedRanges = new ArrayList<>();
+    /** The ranges that {@link #collectDeliveryRanges} has collected. */
+    private final List<HistoryFileRange> collectedRanges = new ArrayList<>();
 
     HistoryReader(ShardAccessor access) {
         this.access = access;
     }
 
     /** Sets how late misses are handled. Called before and after each command of a script. */
-    public void setLateMiss(LateMiss action) {
-        lateMiss = action;
+    public void setLateMissPolicy(LateMiss action) {
+        lateMissPolicy = action;
         // FAIL is set after each command of a script. If the script can no longer restart, that command will not run
         // again, so its ranges are no longer needed.
         needsPreviousRanges &= action != LateMiss.FAIL || !isTooLateToRetry();
@@ -89,7 +89,7 @@ public final class HistoryReader {
     }
 
     private boolean blocksOnMiss() {
-        return lateMiss == LateMiss.BLOCK && access.transaction.hasEffects();
+        return lateMissPolicy == LateMiss.BLOCK && access.transaction.hasEffects();
     }
 
     /**
@@ -109,13 +109,13 @@ public final class HistoryReader {
         if (room.sealedLength() == 0) {
             return read(room, backwards, from, to, countMax, bytesMax, sink);
         }
-        return slice(() -> read(room, backwards, from, to, countMax, bytesMax, sink));
+        return runReadSlice(() -> read(room, backwards, from, to, countMax, bytesMax, sink));
     }
 
     /**
      * Runs one step of an incremental read of the open shard with cache miss handling, and returns that step's result.
      */
-    public long slice(LongSupplier read) {
+    public long runReadSlice(LongSupplier read) {
         long result = readHandlingMiss(read);
         // Outside a transaction, a finished slice is never read again, so its ranges are no longer needed.
         needsPreviousRanges &= access.isInTransaction();
@@ -153,12 +153,12 @@ public final class HistoryReader {
             long bytesMax,
             OperationResultSink sink) {
         return backwards
-                ? room.readBack(from, to, countMax, bytesMax, sink)
+                ? room.readBackwards(from, to, countMax, bytesMax, sink)
                 : room.read(from, to, countMax, bytesMax, sink);
     }
 
     /** Returns the native address of an event including its fields, which for a sealed event come from the cache. */
-    public long withFields(StreamRoom room, long event) {
+    public long readEventWithFields(StreamRoom room, long event) {
         return room.sealedLength() == 0 ? event : readHandlingMiss(() -> room.withFields(event));
     }
 
@@ -166,7 +166,7 @@ public final class HistoryReader {
      * Fetches from the cache the sealed events that a consumer group operation will deliver, so that applying it cannot
      * miss.
      */
-    void stage(Shard shard, long operation) {
+    void prefetchDeliveryEvents(Shard shard, long operation) {
         if (isDuplicate(shard, operation)) {
             return;
         }
@@ -178,23 +178,23 @@ public final class HistoryReader {
 
     /** Whether the idempotency session has already executed the operation; its response then needs no events. */
     private static boolean isDuplicate(Shard shard, long operation) {
-        return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
-                && shard.sessions().requestStatus(operation) == RequestStatus.DONE;
+        return EncodedOperation.hasFlag(operation, OperationFlags.IN_SESSION)
+                && shard.sessions().lookUpRequestStatus(operation) == RequestStatus.DONE;
     }
 
     /**
      * Pins the sealed events of several delivery operations and then executes them, so that none misses after another
      * has made a change. The caller's transaction holds their shards.
      *
-     * @param plan calls {@link #plan} for each operation of the work
+     * @param plan calls {@link #collectDeliveryRanges} for each operation of the work
      */
     public void runWithPinnedEvents(Runnable plan, Runnable work) {
         List<HistoryFileRange> ranges;
         try {
             plan.run();
-            ranges = List.copyOf(plannedRanges);
+            ranges = List.copyOf(collectedRanges);
         } finally {
-            plannedRanges.clear();
+            collectedRanges.clear();
         }
         if (ranges.isEmpty()) {
             work.run();
@@ -206,14 +206,14 @@ public final class HistoryReader {
         try (HistoryLoad load = blocksOnMiss() ? loadBlocking(ranges) : startLoad(ranges, 0)) {
             // isPinned() means that all ranges are in the cache and protected from eviction.
             if (!load.isPinned()) {
-                throw missError(ranges);
+                throw recordMissAndCreateError(ranges);
             }
             work.run();
         }
     }
 
     /** Collects the ranges of the sealed events that an operation would deliver, see {@link #runWithPinnedEvents}. */
-    public void plan(long operation) {
+    public void collectDeliveryRanges(long operation) {
         ShardHistory history =
                 access.shard(DataNode.shardIndex(operation)).streams().history();
         // Force misses, so that the exception lists all needed ranges, including cached ones that could be evicted
@@ -222,15 +222,15 @@ public final class HistoryReader {
         try {
             history.stage(operation, access.now());
         } catch (HistoryFileCacheMissException e) {
-            plannedRanges.addAll(e.ranges());
+            collectedRanges.addAll(e.ranges());
         } finally {
             history.forceCacheMisses(false);
         }
     }
 
-    /** The total size of the ranges that {@link #plan} has collected. */
-    public long plannedBytes() {
-        return bytes(plannedRanges);
+    /** The total size of the ranges that {@link #collectDeliveryRanges} has collected. */
+    public long collectedBytes() {
+        return bytes(collectedRanges);
     }
 
     private static long bytes(List<HistoryFileRange> ranges) {
@@ -238,7 +238,7 @@ public final class HistoryReader {
     }
 
     /**
-     * Runs a read. On a cache miss, either blocks until the data is loaded, or throws {@link #missError}.
+     * Runs a read. On a cache miss, either blocks until the data is loaded, or throws {@link #recordMissAndCreateError}.
      *
      * @param read must not have passed anything to its sink when it misses
      */
@@ -247,7 +247,7 @@ public final class HistoryReader {
             return read.getAsLong();
         } catch (HistoryFileCacheMissException e) {
             if (!blocksOnMiss()) {
-                throw missError(e.ranges());
+                throw recordMissAndCreateError(e.ranges());
             }
             return readBlocking(read, e.ranges());
         }
@@ -289,7 +289,7 @@ public final class HistoryReader {
      * Returns the exception for a miss: a {@link HistoryMissException} if the request can be retried, otherwise an
      * error for the client.
      */
-    private SynapException missError(List<HistoryFileRange> missedRanges) {
+    private SynapException recordMissAndCreateError(List<HistoryFileRange> missedRanges) {
         HistoryLoad previousLoad = retryLoad;
         SynapException failure = previousLoad == null ? null : previousLoad.failureOf(missedRanges);
         if (failure != null) {
@@ -308,7 +308,7 @@ public final class HistoryReader {
         if (!isWithinLimits(ranges, attempts)) {
             return loadLimitError();
         }
-        if (isTooLateToRetry() && lateMiss != LateMiss.SUSPEND) {
+        if (isTooLateToRetry() && lateMissPolicy != LateMiss.SUSPEND) {
             // Prefetch the ranges, so that the client's retry can find them in the cache.
             startLoad(ranges, 0).close();
             return new SynapException(
@@ -319,11 +319,11 @@ public final class HistoryReader {
     }
 
     HistoryLoad startLoad(List<HistoryFileRange> ranges, int attempts) {
-        return access.history().load(ranges, attempts);
+        return access.history().startLoad(ranges, attempts);
     }
 
     /** Retries a read after its load has ended, and closes the load. */
-    public void retry(HistoryLoad load, Runnable read) {
+    public void retryAfterLoad(HistoryLoad load, Runnable read) {
         retryLoad = load;
         needsPreviousRanges = true;
         hasBegunCommand = false;

@@ -161,7 +161,7 @@ public final class IdempotencySequencer {
     void stamp(long operation, long target) {
         ensureInOrder();
         ensureOperationCapacity(1);
-        IdempotencyHeader.copy(
+        IdempotencyHeader.copyWithHeader(
                 operation, target, session.high(), session.low(), requestNumber, answeredBelow, operationCount++);
     }
 
@@ -171,6 +171,7 @@ public final class IdempotencySequencer {
      */
     void stampWhole(long operation, long target) {
         ensureInOrder();
-        IdempotencyHeader.copy(operation, target, session.high(), session.low(), requestNumber, answeredBelow, 0);
+        IdempotencyHeader.copyWithHeader(
+                operation, target, session.high(), session.low(), requestNumber, answeredBelow, 0);
     }
 }

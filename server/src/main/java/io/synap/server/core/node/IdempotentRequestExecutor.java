@@ -76,7 +76,7 @@ public final class IdempotentRequestExecutor {
             // If the cluster's feature level does not allow logging the reply, this refuses the request before it
             // changes anything.
             access.prepareOperation(probe);
-            RequestStatus status = IdempotentWriteStamper.lockedStatus(access.shard(replyShard), probe);
+            RequestStatus status = IdempotentWriteStamper.statusInLockedShard(access.shard(replyShard), probe);
             if (status != RequestStatus.NEW) {
                 session.markOutcomeRecorded();
                 return storedReply(replyShard, probe, status, command);
@@ -95,7 +95,7 @@ public final class IdempotentRequestExecutor {
                 } else if (!transaction.hasWritten()
                         && access.lateAttempts().remembersNoOps(session)
                         && isFinal.test(reply)) {
-                    access.ensureServing();
+                    access.requireCanLogWrite();
                     remembersNoOp = true;
                 }
                 return reply;
@@ -104,7 +104,7 @@ public final class IdempotentRequestExecutor {
                 // again.
                 if (remembersNoOp || (transaction.hasWritten() && !transaction.wasPaused)) {
                     session.markOutcomeRecorded();
-                    var _ = access.writeTo(
+                    var _ = access.writeWithoutAdmission(
                             replyShard, encodeRememberOperation(session, command, reply), ShardAccessor.noSink());
                 }
             }
@@ -117,7 +117,7 @@ public final class IdempotentRequestExecutor {
 
     private void completeSuspended(int replyShard, IdempotencySequencer session, String command, byte[] reply) {
         try {
-            var _ = access.writeTo(
+            var _ = access.writeWithoutAdmission(
                     replyShard, encodeRememberOperation(session, command, reply), ShardAccessor.noSink());
         } finally {
             access.commit();
@@ -131,7 +131,7 @@ public final class IdempotentRequestExecutor {
         byte[][] reply = new byte[1][];
         // Applying a duplicate changes nothing, and passes the address of the stored, length-prefixed reply to the
         // sink.
-        var outcome = access.writeTo(
+        var outcome = access.writeWithoutAdmission(
                 replyShard,
                 probe,
                 stored -> reply[0] = RawMemory.toArray(stored + Integer.BYTES, RawMemory.getInt(stored)));
@@ -152,8 +152,8 @@ public final class IdempotentRequestExecutor {
      */
     private long encodeRememberOperation(IdempotencySequencer session, String command, byte[] reply) {
         Bytes stored = reply.length > IdempotencyLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
-        var operation = new ShardControlOperation.Remember(command.hashCode(), stored);
-        long target = buffer.ensure(OperationCodec.encodedLengthMax(operation), 0);
+        var operation = new ShardControlOperation.CacheReply(command.hashCode(), stored);
+        long target = buffer.ensureCapacity(OperationCodec.encodedLengthMax(operation), 0);
         // Leave space in front of the operation for the idempotency header.
         var _ = OperationCodec.encode(operation, target + IdempotencyHeader.BYTES);
         session.stampWhole(target + IdempotencyHeader.BYTES, target);

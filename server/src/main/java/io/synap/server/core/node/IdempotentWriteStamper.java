@@ -45,7 +45,7 @@ final class IdempotentWriteStamper {
     void switchRequest(@Nullable IdempotencySequencer session, long usedShards) {
         if (currentRequest != null) {
             currentRequest.addUsedShards(usedShards);
-            scratch.shrinkTo(SCRATCH_RETAINED_BYTES_MAX);
+            scratch.releaseIfLargerThan(SCRATCH_RETAINED_BYTES_MAX);
             batch.clear();
         }
         currentRequest = session;
@@ -55,18 +55,18 @@ final class IdempotentWriteStamper {
      * Returns the operation to execute: the original outside a session, otherwise a stamped copy that is valid until
      * the next call.
      */
-    long stamped(long operation) {
+    long stampIfInSession(long operation) {
         IdempotencySequencer session = currentRequest;
         if (session == null) {
             return operation;
         }
-        long target = scratch.ensure(EncodedOperation.length(operation) + (long) IdempotencyHeader.BYTES, 0);
+        long target = scratch.ensureCapacity(EncodedOperation.length(operation) + (long) IdempotencyHeader.BYTES, 0);
         session.stamp(operation, target);
         return target;
     }
 
-    /** Like {@link #stamped(long)}, for an atomic batch. */
-    OperationBatch stamped(OperationBatch operations) {
+    /** Like {@link #stampIfInSession(long)}, for an atomic batch. */
+    OperationBatch stampIfInSession(OperationBatch operations) {
         IdempotencySequencer session = currentRequest;
         if (session == null) {
             return operations;
@@ -93,13 +93,13 @@ final class IdempotentWriteStamper {
         if (currentRequest != null
                 && !access.transaction.hasWritten()
                 && lacksHeapForNewSession(node.shardOf(stamped))
-                && requestStatus(stamped, access) == RequestStatus.TOO_MANY_SESSIONS) {
+                && lockAndReadStatus(stamped, access) == RequestStatus.TOO_MANY_SESSIONS) {
             throw refusal(RequestStatus.TOO_MANY_SESSIONS, stamped);
         }
         try {
             admission.admit(operation, access);
         } catch (SynapException e) {
-            if (requestStatus(stamped, access) != RequestStatus.DONE) {
+            if (lockAndReadStatus(stamped, access) != RequestStatus.DONE) {
                 throw e;
             }
         }
@@ -118,7 +118,7 @@ final class IdempotentWriteStamper {
         try {
             admission.admit(operations, condition, access);
         } catch (SynapException e) {
-            if (operations.count() == 0 || requestStatus(stamped.operation(0), access) != RequestStatus.DONE) {
+            if (operations.count() == 0 || lockAndReadStatus(stamped.operation(0), access) != RequestStatus.DONE) {
                 throw e;
             }
         }
@@ -129,8 +129,8 @@ final class IdempotentWriteStamper {
      *
      * @throws SynapException if the operation's number was used for another command
      */
-    void ensureNotReused(long operation, ShardAccessor access) {
-        if (requestStatus(operation, access) == RequestStatus.TYPE_MISMATCH) {
+    void checkRequestNumberNotReused(long operation, ShardAccessor access) {
+        if (lockAndReadStatus(operation, access) == RequestStatus.TYPE_MISMATCH) {
             throw refusal(RequestStatus.TYPE_MISMATCH, operation);
         }
     }
@@ -138,14 +138,14 @@ final class IdempotentWriteStamper {
     /**
      * Throws TOO_MANY_SESSIONS if any of these locked shards (a bit mask) cannot accept the current request's session.
      */
-    void admitSession(long shards, ShardAccessor access) {
+    void checkSessionCapacity(long shards, ShardAccessor access) {
         if (currentRequest == null || shards == 0) {
             return;
         }
         // The probe is an empty stamped operation that serves only to look up the request.
         long probe = access.lateAttempts().probe(currentRequest);
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
-            if (lockedStatus(node.shard(Long.numberOfTrailingZeros(remaining)), probe)
+            if (statusInLockedShard(node.shard(Long.numberOfTrailingZeros(remaining)), probe)
                     == RequestStatus.TOO_MANY_SESSIONS) {
                 throw refusal(RequestStatus.TOO_MANY_SESSIONS, probe);
             }
@@ -153,14 +153,14 @@ final class IdempotentWriteStamper {
     }
 
     /** Returns the operation's status in its session, locking its shard to read it. */
-    private RequestStatus requestStatus(long operation, ShardAccessor access) {
-        if (!EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
+    private RequestStatus lockAndReadStatus(long operation, ShardAccessor access) {
+        if (!EncodedOperation.hasFlag(operation, OperationFlags.IN_SESSION)) {
             return RequestStatus.NEW;
         }
         Shard shard = node.shardOf(operation);
-        access.acquire(shard);
+        access.lockShard(shard);
         try {
-            return lockedStatus(shard, operation);
+            return statusInLockedShard(shard, operation);
         } finally {
             shard.unlock();
         }
@@ -169,7 +169,7 @@ final class IdempotentWriteStamper {
     /** Called when a locked shard has executed an operation, or returned its stored result. */
     void onExecuted(Shard shard, long operation, OperationOutcome outcome, ShardAccessor access) {
         IdempotencySequencer session = currentRequest;
-        if (session != null && EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
+        if (session != null && EncodedOperation.hasFlag(operation, OperationFlags.IN_SESSION)) {
             session.markOutcomeRecorded();
             access.lateAttempts().rememberNoOp(session, shard, operation, outcome);
         }
@@ -201,8 +201,8 @@ final class IdempotentWriteStamper {
             return false;
         }
         // The operation is a duplicate, so this write changes nothing and only returns the stored outcome.
-        ErrorCode error =
-                access.writeTo(shard.index(), first, ShardAccessor.noSink()).rejection();
+        ErrorCode error = access.writeWithoutAdmission(shard.index(), first, ShardAccessor.noSink())
+                .rejection();
         if (error != null) {
             throw new SynapException(error);
         }
@@ -214,14 +214,14 @@ final class IdempotentWriteStamper {
      *
      * @throws SynapException if a shard would refuse its part; then no part may be executed
      */
-    boolean isDuplicate(OperationBatch operations) {
+    boolean checkBatchAndDetectDuplicate(OperationBatch operations) {
         if (currentRequest == null) {
             return false;
         }
         @Nullable SynapException error = null;
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
-            RequestStatus status = lockedStatus(node.shardOf(operation), operation);
+            RequestStatus status = statusInLockedShard(node.shardOf(operation), operation);
             if (status == RequestStatus.DONE) {
                 // The batch is one log record, so if one operation was executed, all were.
                 node.shardOf(operation).sessions().countRetry();
@@ -239,10 +239,10 @@ final class IdempotentWriteStamper {
      * Returns the status of an IN_SESSION operation in a locked shard. The heap limit is checked here, because a check
      * in the engine would make replay nondeterministic.
      */
-    static RequestStatus lockedStatus(Shard shard, long operation) {
+    static RequestStatus statusInLockedShard(Shard shard, long operation) {
         return lacksHeapForNewSession(shard) && !shard.sessions().hasSessionOf(operation)
                 ? RequestStatus.TOO_MANY_SESSIONS
-                : shard.sessions().requestStatus(operation);
+                : shard.sessions().lookUpRequestStatus(operation);
     }
 
     private static boolean lacksHeapForNewSession(Shard shard) {
@@ -251,7 +251,7 @@ final class IdempotentWriteStamper {
 
     /** The error for a request that violates a rule of sessions. */
     static SynapException refusal(RequestStatus status, long operation) {
-        String request = "number " + IdempotencyHeader.number(operation) + " of this session ";
+        String request = "number " + IdempotencyHeader.requestNumber(operation) + " of this session ";
         return switch (status) {
             case TYPE_MISMATCH ->
                 new SynapException(
@@ -270,7 +270,7 @@ final class IdempotentWriteStamper {
     }
 
     /** Asserts that no session is active, for commands that cannot be deduplicated. */
-    void ensureNoSession() {
+    void assertNoSession() {
         if (currentRequest != null) {
             throw new IllegalStateException(
                     "a command that reads before it writes must not run in an idempotency session");

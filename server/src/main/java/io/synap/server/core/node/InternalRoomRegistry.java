@@ -74,7 +74,7 @@ public final class InternalRoomRegistry {
     }
 
     boolean isReserved(long name, int length) {
-        return RawMemory.same(name, length, reservedRoom);
+        return RawMemory.contentEquals(name, length, reservedRoom);
     }
 
     boolean isReserved(byte[] name) {

@@ -134,7 +134,7 @@ public final class KeyChangeNotifier {
             allChanged();
         } else if (type == OperationType.ADVANCE) {
             // ADVANCE is the expiry operation. Its value lists the expired keys, each with a two-byte length prefix.
-            long address = EncodedOperation.value(operation);
+            long address = EncodedOperation.valueAddress(operation);
             for (long end = address + EncodedOperation.valueLength(operation); address < end; ) {
                 int length = RawMemory.getUnsignedShort(address);
                 notifyCaches(
@@ -145,8 +145,8 @@ public final class KeyChangeNotifier {
                 address += Short.BYTES + length;
             }
         } else if (OperationType.hasDatabase(type) && !keepsValue(type)) {
-            Bytes name =
-                    Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+            Bytes name = Bytes.of(
+                    RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
             boolean isRoom = OperationType.isStreamType(type);
             if (watchObservers.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
                 watchObservers.notifyObservers(shard, name, database, isRoom, /* removeNotified= */ false);

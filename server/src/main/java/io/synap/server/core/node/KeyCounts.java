@@ -26,7 +26,7 @@ public record KeyCounts(long keys, long expiring) {
             boolean locked = shard.databases().expiringKeyCount(database) > 0
                     && shard.isServed()
                     && access.node.role() != ReplicationRole.LOADING
-                    && shard.locking().lockUnless(skipIfHeld);
+                    && shard.shardLock().lockUnless(skipIfHeld);
             try {
                 long expired = locked ? shard.databases().expiredKeyCount(database, access.now) : 0;
                 keys += shard.databases().keyCount(database) - expired;

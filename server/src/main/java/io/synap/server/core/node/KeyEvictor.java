@@ -97,7 +97,7 @@ final class KeyEvictor {
         for (int attempts = 0;
                 freeBytes + freed < neededBytes && (freed < neededBytes || attempts < CATCH_UP_EVICTIONS_MAX);
                 attempts++) {
-            access.ensureLogSpace();
+            access.requireLogSpace();
             long randomBits = random.nextLong();
             int index = nextShardWithKeys((int) (randomBits >>> RANDOM_SHARD_SHIFT), policy);
             if (index < 0 || consecutiveFailures == CONSECUTIVE_FAILURES_MAX) {
@@ -113,10 +113,10 @@ final class KeyEvictor {
 
     /** Applies and logs a removal, such as a stream trim, that a memory budget has requested. */
     void apply(int shard, Operation removal, ShardAccessor access) {
-        long encoded = scratch.ensure(OperationCodec.encodedLengthMax(removal), 0);
+        long encoded = scratch.ensureCapacity(OperationCodec.encodedLengthMax(removal), 0);
         var _ = OperationCodec.encode(removal, encoded);
-        access.ensureLogSpace();
-        var _ = access.writeTo(shard, encoded, ShardAccessor.noSink());
+        access.requireLogSpace();
+        var _ = access.writeWithoutAdmission(shard, encoded, ShardAccessor.noSink());
     }
 
     /**
@@ -141,7 +141,7 @@ final class KeyEvictor {
         if (!isAvailable(shard)) {
             return 0;
         }
-        access.acquire(shard);
+        access.lockShard(shard);
         try {
             long entry = shard.peek(sparedKey, sparedLength, access.now());
             boolean isEvictable = entry != 0 && (!policy.isVolatile() || KeyValueEntry.deadline(entry) != 0);
@@ -154,17 +154,18 @@ final class KeyEvictor {
     private boolean evictOne(
             int index, long randomBits, EvictionPolicy policy, long sparedKey, int sparedLength, ShardAccessor access) {
         Shard shard = node.shard(index);
-        access.acquire(shard);
+        access.lockShard(shard);
         // The lock is kept until the deletion, because a write in between could make the key one that the policy
         // spares.
-        shard.locking().hold(ShardLock.BRIEF);
+        shard.shardLock().hold(ShardLock.BRIEF);
         try {
             long sparedEntry = sparedKey == 0 ? 0 : shard.peek(sparedKey, sparedLength, access.now());
-            long entry = shard.evictionCandidate(policy, randomBits, sparedEntry, access.now());
+            long entry = shard.selectEvictionCandidate(policy, randomBits, sparedEntry, access.now());
             if (entry != 0) {
                 long operation = encodeDelete(entry);
                 EncodedOperation.setDatabase(operation, shard.selectedDatabase());
-                if (access.writeTo(index, operation, ShardAccessor.noSink()).applied()) {
+                if (access.writeWithoutAdmission(index, operation, ShardAccessor.noSink())
+                        .applied()) {
                     evictedKeyCount.increment();
                     return true;
                 }
@@ -172,11 +173,11 @@ final class KeyEvictor {
         } catch (ShardNotServedException e) {
             return false;
         } finally {
-            shard.locking().release();
+            shard.shardLock().release();
         }
         // Nothing was deleted, possibly because the candidate has expired and DELETE does not see it. Run active expiry
         // on the shard instead.
-        return access.advance(index, EXPIRY_BATCH_SIZE).applied();
+        return access.expireDueItems(index, EXPIRY_BATCH_SIZE).applied();
     }
 
     /** The next shard with keys that the policy can evict; -1 if there is none. It takes no lock. */
@@ -194,7 +195,7 @@ final class KeyEvictor {
 
     /** Whether keys can be evicted from a shard: it is served here, and no script holds it. It takes no lock. */
     private static boolean isAvailable(Shard shard) {
-        return shard.isServed() && !shard.locking().isHeldLong();
+        return shard.isServed() && !shard.shardLock().isHeldLong();
     }
 
     /**
@@ -202,7 +203,7 @@ final class KeyEvictor {
      */
     private long encodeDelete(long entry) {
         int keyLength = KeyValueEntry.keyLength(entry);
-        long target = scratch.ensure(EncodedOperation.PREFIX_BYTES_MAX + (long) keyLength, 0);
+        long target = scratch.ensureCapacity(EncodedOperation.PREFIX_BYTES_MAX + (long) keyLength, 0);
         long keyAddress = EncodedOperation.putPrefix(
                 target,
                 OperationType.DELETE,

@@ -54,7 +54,7 @@ public final class LateAttemptGuard {
     public boolean remembersNoOps(IdempotencySequencer session) {
         return !session.forgetsNoOps()
                 && (session.isRetry() || admission.hasDiskSpace())
-                && access.mayUseLevel(FeatureLevel.REMEMBERED_NO_OPS);
+                && access.mayUseFeatureLevel(FeatureLevel.REMEMBERED_NO_OPS);
     }
 
     /** Remembers the operation that a locked shard has just executed, if it changed nothing. */
@@ -62,7 +62,7 @@ public final class LateAttemptGuard {
         ErrorCode rejection = result.rejection();
         // A retryable rejection is not recorded, because a later attempt must be able to succeed.
         if (!result.applied() && remembersNoOps(session) && (rejection == null || !rejection.retryIsSafe())) {
-            long rememberOperation = shard.sessions().noOpRecord(operation, result);
+            long rememberOperation = shard.sessions().encodeNoOpRecord(operation, result);
             if (rememberOperation != 0) {
                 applyAndLog(shard, rememberOperation);
             }
@@ -78,7 +78,7 @@ public final class LateAttemptGuard {
         if (error != null) {
             outcome.markRejected(error, 0);
         }
-        applyAndLog(shard, shard.sessions().refusalRecord(operation, outcome));
+        applyAndLog(shard, shard.sessions().encodeRefusalRecord(operation, outcome));
     }
 
     /**
@@ -91,7 +91,7 @@ public final class LateAttemptGuard {
         if (shards == 0 || error.kind() != ErrorCode.Kind.REJECTED || !remembersNoOps(session)) {
             return;
         }
-        access.ensureServing();
+        access.requireCanLogWrite();
         long probe = probe(session);
         access.begin(shards);
         try {
@@ -104,7 +104,7 @@ public final class LateAttemptGuard {
     }
 
     private void rememberRejectionInShard(Shard shard, long probe, ErrorCode error) {
-        RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, probe);
+        RequestStatus status = IdempotentWriteStamper.statusInLockedShard(shard, probe);
         switch (status) {
             case NEW -> rememberSkipped(shard, probe, error);
             case OUT_OF_WINDOW, TOO_MANY_SESSIONS -> throw IdempotentWriteStamper.refusal(status, probe);
@@ -131,7 +131,7 @@ public final class LateAttemptGuard {
         long firstShardMask = Long.lowestOneBit(node.groups().servedShards());
         // Unlike begin(), lockAny() does not mark the shard as used, so the command can still be forwarded to another
         // shard group.
-        access.lockAny(firstShardMask);
+        access.beginWithoutOwnershipCheck(firstShardMask);
         currentAttempt = attempt;
         try {
             checkFence(firstShardMask & node.groups().servedShards());
@@ -155,7 +155,7 @@ public final class LateAttemptGuard {
                 throw new SynapException(
                         ErrorCode.SESSION_NUMBER_PASSED, "a later attempt of this request has already arrived");
             }
-            if (!attempt.isFirst() && access.mayUseLevel(FeatureLevel.REMEMBERED_NO_OPS)) {
+            if (!attempt.isFirst() && access.mayUseFeatureLevel(FeatureLevel.REMEMBERED_NO_OPS)) {
                 raiseFence(shard, attempt);
             }
         }
@@ -165,9 +165,9 @@ public final class LateAttemptGuard {
         // Store the fence as a pseudo session: the retry ID is the session ID, and the attempt number is the request
         // number.
         long rememberOperation = probe(new IdempotencySequencer(attempt.retryId(), attempt.number(), attempt.number()));
-        RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, rememberOperation);
+        RequestStatus status = IdempotentWriteStamper.statusInLockedShard(shard, rememberOperation);
         if (status == RequestStatus.NEW) {
-            access.ensureServing();
+            access.requireCanLogWrite();
             applyAndLog(shard, rememberOperation);
         } else if (status != RequestStatus.DONE) {
             throw IdempotentWriteStamper.refusal(status, rememberOperation);
@@ -178,9 +178,9 @@ public final class LateAttemptGuard {
      * Encodes an empty REMEMBER operation, stamped as the request's first operation. It is valid until the next call.
      */
     long probe(IdempotencySequencer session) {
-        long target = buffer.ensure(EncodedOperation.PREFIX_BYTES_MAX, 0);
+        long target = buffer.ensureCapacity(EncodedOperation.PREFIX_BYTES_MAX, 0);
         var _ = OperationCodec.encode(
-                new ShardControlOperation.Remember(0, Bytes.EMPTY), target + IdempotencyHeader.BYTES);
+                new ShardControlOperation.CacheReply(0, Bytes.EMPTY), target + IdempotencyHeader.BYTES);
         session.stampWhole(target + IdempotencyHeader.BYTES, target);
         return target;
     }
@@ -190,18 +190,18 @@ public final class LateAttemptGuard {
      * accessor's outcome.
      */
     private void applyAndLog(Shard shard, long rememberOperation) {
-        node.ensureServing();
-        access.ensureFeatureLevel(rememberOperation);
+        node.requireWritableRole();
+        access.requireOrRaiseFeatureLevel(rememberOperation);
         try {
             shard.apply(rememberOperation, access.now(), outcome, OperationResultSink.NONE);
             shard.selectDatabase(access.database());
             if (!access.isInTransaction()) {
-                access.append(shard, rememberOperation, outcome);
+                access.logIfApplied(shard, rememberOperation, outcome);
             } else if (outcome.applied()) {
-                access.transaction().add(shard, rememberOperation, /* isMemoryStable= */ false);
+                access.transaction().addToLogRecord(shard, rememberOperation, /* isMemoryStable= */ false);
             }
         } catch (Throwable e) {
-            throw node.fault(e);
+            throw node.failStop(e);
         }
     }
 }

@@ -51,7 +51,7 @@ public final class NodeHistory {
 
     private final DataNode node;
     private final RoomSealer sealer;
-    private final LongAdder waits = new LongAdder();
+    private final LongAdder throttledWrites = new LongAdder();
 
     /** The bytes that lagging rooms may still append. */
     private final AtomicLong appendCreditBytes = new AtomicLong();
@@ -82,7 +82,7 @@ public final class NodeHistory {
     /** Sets the store of a node with persistence, before clients are served. */
     public void setStore(DiskHistoryFileStore fileStore) {
         store = fileStore;
-        fileStore.onWritten(this::signalProgress);
+        fileStore.addWriteProgressListener(this::signalProgress);
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.shard(index);
             ShardHistory rooms = shard.streams().history();
@@ -126,7 +126,7 @@ public final class NodeHistory {
      * Whether free disk space matters to clients: a room uses history, or an append was refused for lack of space. The
      * second case covers a room that never got any history because all its appends were refused.
      */
-    public boolean needsDiskSpace() {
+    public boolean dependsOnDiskSpace() {
         return hasRefusedAppend || isUsed();
     }
 
@@ -140,7 +140,7 @@ public final class NodeHistory {
         readTimeoutMillis = millis;
     }
 
-    HistoryLoad load(List<HistoryFileRange> ranges, int attempts) {
+    HistoryLoad startLoad(List<HistoryFileRange> ranges, int attempts) {
         return new HistoryLoad(Objects.requireNonNull(store), ranges, readTimeoutMillis, attempts);
     }
 
@@ -169,7 +169,7 @@ public final class NodeHistory {
 
     /** Whether a room can get the setting {@code memory_bytes}. */
     public boolean isAvailable() {
-        return store != null && (node.leadership() == null || featureLevelAllowsHistory());
+        return store != null && (node.leaderTracker() == null || featureLevelAllowsHistory());
     }
 
     private boolean featureLevelAllowsHistory() {
@@ -188,8 +188,8 @@ public final class NodeHistory {
     }
 
     /** The number of times that a write has waited for sealing. */
-    public long waits() {
-        return waits.sum();
+    public long throttledWriteCount() {
+        return throttledWrites.sum();
     }
 
     /**
@@ -198,7 +198,7 @@ public final class NodeHistory {
      * @param current the room's settings before the request
      * @throws SynapException NOT_SUPPORTED without persistence; INVALID_ARGUMENT with compaction; FEATURE_NOT_READY
      */
-    public Settings validateSettings(Settings requested, StreamRoom.Config current) {
+    public Settings validateAndNormalizeSettings(Settings requested, StreamRoom.Config current) {
         Long memoryBytes = requested.memoryBytes();
         Boolean compacted = requested.compacted();
         // A null setting keeps the current value, and a memory_bytes of 0 disables tiered storage.
@@ -217,7 +217,7 @@ public final class NodeHistory {
                     ErrorCode.INVALID_ARGUMENT,
                     "memory_bytes and compaction by key exclude each other; a compacted room stays in memory");
         }
-        node.featureLevel().use(FeatureLevel.HISTORY, node.leadership() != null);
+        node.featureLevel().use(FeatureLevel.HISTORY, node.leaderTracker() != null);
         return requested;
     }
 
@@ -240,7 +240,7 @@ public final class NodeHistory {
     }
 
     /** Whether sealing can free memory, at once or after a wait for the disk. */
-    boolean canFreeMemory() {
+    boolean canFreeMemoryBySealing() {
         DiskHistoryFileStore fileStore = store;
         long shards = sealableShards.get();
         if (shards == 0 || fileStore == null || !hasDiskSpace() || isStalled(fileStore)) {
@@ -260,7 +260,7 @@ public final class NodeHistory {
      * @throws SynapException DISK_FULL below the reserve; HISTORY_UNAVAILABLE if the disk hangs;
      *     {@link ShardBusyException} while the room lags behind
      */
-    void admit(long operation, ShardAccessor access) {
+    void admitAppend(long operation, ShardAccessor access) {
         DiskHistoryFileStore fileStore = store;
         if (EncodedOperation.type(operation) != OperationType.ROOM_APPEND || fileStore == null) {
             return;
@@ -271,15 +271,15 @@ public final class NodeHistory {
         // Skip the checks if the disk is healthy and no room of the shard needs sealing, or if a transaction has
         // already written and must not stop halfway.
         if ((!isDiskFull && !isStalled && !shard.streams().history().isSealDue())
-                || access.transaction.isPastFirstWrite()) {
+                || access.transaction.usesRelaxedAdmission()) {
             return;
         }
         CompletableFuture<Void> nextProgress = nextProgressSignal.get();
         long bytesOverLimit;
-        access.acquire(shard);
+        access.lockShard(shard);
         try {
             StreamRoom room = shard.streams()
-                    .find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), access.now());
+                    .find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation), access.now());
             if (room == null || room.config().memoryBytes() == 0) {
                 return;
             }
@@ -306,7 +306,7 @@ public final class NodeHistory {
         // Transactions are not throttled: a script would wait with its shard locked, which prevents sealing.
         if (bytesOverLimit > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {
             if (appendCreditBytes.get() <= 0) {
-                throw backpressureError(nextProgress);
+                throw scheduleWakeUpAndCreateBusyError(nextProgress);
             }
             appendCreditBytes.addAndGet(-EncodedOperation.valueLength(operation));
         }
@@ -319,8 +319,8 @@ public final class NodeHistory {
      * @param mayWait whether the write would otherwise evict keys or be refused
      * @throws ShardBusyException if sealing only has to wait for the disk, and the command can be retried
      */
-    boolean freeMemory(long bytes, boolean mayWait, ShardAccessor access) {
-        if (!canFreeMemory()) {
+    boolean sealToFreeMemory(long bytes, boolean mayWait, ShardAccessor access) {
+        if (!canFreeMemoryBySealing()) {
             return false;
         }
         long freed = 0;
@@ -328,7 +328,7 @@ public final class NodeHistory {
             CompletableFuture<Void> nextProgress = nextProgressSignal.get();
             if (!canSeal()) {
                 if (mayWait && !access.hasChanged() && access.transaction.isSafeToRetry()) {
-                    throw backpressureError(nextProgress);
+                    throw scheduleWakeUpAndCreateBusyError(nextProgress);
                 }
                 break;
             }
@@ -341,8 +341,8 @@ public final class NodeHistory {
         return freed > 0;
     }
 
-    private ShardBusyException backpressureError(CompletableFuture<Void> progressSignal) {
-        waits.increment();
+    private ShardBusyException scheduleWakeUpAndCreateBusyError(CompletableFuture<Void> progressSignal) {
+        throttledWrites.increment();
         // Retry the waiting writes after a delay even without progress, so that they detect a hung disk.
         var _ = CompletableFuture.runAsync(
                 () -> {

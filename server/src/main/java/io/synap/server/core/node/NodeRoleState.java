@@ -72,7 +72,7 @@ final class NodeRoleState {
         return refusal == null;
     }
 
-    /** See {@link DataNode#refusal}. */
+    /** See {@link DataNode#writeRefusal}. */
     @Nullable
     SynapException refusal() {
         ErrorCode reason = refusal;

@@ -24,7 +24,7 @@ public final class OperationBatch {
         count = 0;
         used = 0;
         borrowedBytes = 0;
-        buffer.shrinkTo(RETAINED_BYTES_MAX);
+        buffer.releaseIfLargerThan(RETAINED_BYTES_MAX);
     }
 
     /** Encodes and adds an operation; key and value are copied. */
@@ -62,7 +62,7 @@ public final class OperationBatch {
 
     /** Adds an operation of this length, which the caller must write at once. Earlier addresses become invalid. */
     public long reserve(long length) {
-        long base = buffer.ensure(used + length, used);
+        long base = buffer.ensureCapacity(used + length, used);
         if (count == offsets.length) {
             offsets = Arrays.copyOf(offsets, count * 2);
         }
@@ -99,7 +99,7 @@ public final class OperationBatch {
     boolean violates(int condition, KeyTest exists) {
         for (int i = 0; condition != 0 && i < count; i++) {
             long operation = operation(i);
-            if (exists.holds(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))
+            if (exists.holds(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation))
                     == (condition == OperationFlags.IF_ABSENT)) {
                 return true;
             }

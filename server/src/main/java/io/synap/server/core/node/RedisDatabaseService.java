@@ -44,14 +44,14 @@ public final class RedisDatabaseService {
      */
     public long size(EffectivePermissions permissions) {
         long size = access.keys().keyCount();
-        if (permissions.allowsAllRooms(Permission.READ)) {
+        if (permissions.allowsAllClientRooms(Permission.READ)) {
             return size + node.internalRooms().userRoomCount(access.database());
         }
         for (int index = 0;
                 index < HashSlots.SHARDS && permissions.allowsAny(PermissionDomain.STREAM, Permission.READ);
                 index++) {
             try {
-                size += roomsVisibleAsKeys(access.openAt(index), access.database())
+                size += roomsVisibleAsKeys(access.openShardOrPlaceholder(index), access.database())
                         .size();
             } finally {
                 access.close();
@@ -63,7 +63,7 @@ public final class RedisDatabaseService {
     private List<StreamRoom> roomsVisibleAsKeys(Shard shard, int database) {
         List<StreamRoom> rooms = new ArrayList<>();
         for (StreamRoom room : shard.streams().roomIndex().of(database).all()) {
-            if (access.rooms().isKey(room)) {
+            if (access.rooms().isVisibleAsKey(room)) {
                 rooms.add(room);
             }
         }
@@ -85,7 +85,7 @@ public final class RedisDatabaseService {
      * remove, atomically in one log record.
      */
     public void flush(int first, int last) {
-        access.ensureServing();
+        access.requireCanLogWrite();
         long shards = access.batches().lockServed();
         try {
             List<StreamRoom> rooms = new ArrayList<>();
@@ -103,8 +103,8 @@ public final class RedisDatabaseService {
                 }
             }
             rooms.removeIf(room -> !access.rooms().hasPermission(Permission.CONFIGURE, room));
-            access.rooms().remove(expired, OperationType.ROOM_EXPIRED, null);
-            access.rooms().remove(rooms, OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+            access.rooms().removeRoomsAndGroups(expired, OperationType.ROOM_EXPIRED, null);
+            access.rooms().removeRoomsAndGroups(rooms, OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
             for (int database = last; database >= first; database--) {
                 if (node.engine().keyCount(database) > 0) {
                     long operation =
@@ -124,7 +124,7 @@ public final class RedisDatabaseService {
      * @throws SynapException NO_PERMISSION if a room would move, and the client may not read and configure all rooms
      */
     public void swap(int first, int second, EffectivePermissions permissions) {
-        access.ensureServing();
+        access.requireCanLogWrite();
         if (!node.groups().servesAll()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "SWAPDB is not allowed in cluster mode");
         }
@@ -134,8 +134,8 @@ public final class RedisDatabaseService {
                             + node.internalRooms().userRoomCount(second)
                     > 0;
             for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
-                if (hasRooms && !permissions.allowsAllRooms(needed)) {
-                    throw EffectivePermissions.missingGrant(PermissionDomain.STREAM, needed, "");
+                if (hasRooms && !permissions.allowsAllClientRooms(needed)) {
+                    throw EffectivePermissions.missingGrantError(PermissionDomain.STREAM, needed, "");
                 }
             }
             if (first != second) {
@@ -151,7 +151,7 @@ public final class RedisDatabaseService {
         // Only database 0 has rooms that must stay in place.
         for (Shard shard : first == 0 || second == 0 ? shards : List.<Shard>of()) {
             excludedRooms.addAll(node.internalRooms().roomsIn(shard));
-            excludedRooms.addAll(shard.topics().roomsOfGroups());
+            excludedRooms.addAll(shard.topics().consumedRoomNames());
         }
         Map<Integer, List<Bytes>> byShard =
                 excludedRooms.stream().collect(Collectors.groupingBy(name -> HashSlots.shardOf(name.toArray())));
@@ -168,7 +168,7 @@ public final class RedisDatabaseService {
             byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
             long operation = writer.end();
             EncodedOperation.setDatabase(operation, first);
-            access.ensureFeatureLevel(operation);
+            access.requireOrRaiseFeatureLevel(operation);
             var _ = access.batches().applyToAll(operation, 1L << shard.index());
         }
     }

@@ -66,16 +66,16 @@ public final class RoomKeyspaceAdapter {
     }
 
     /** The room with this name in a locked shard, if it is a key for the client; otherwise null. */
-    public @Nullable StreamRoom find(Shard shard, long name, int length) {
+    public @Nullable StreamRoom findVisibleRoom(Shard shard, long name, int length) {
         StreamRoom room = shard.streams().find(name, length);
-        return room != null && isKey(room) ? room : null;
+        return room != null && isVisibleAsKey(room) ? room : null;
     }
 
     /** The memory that the key or room with this name occupies; 0 if it is absent. Locks its shard. */
     public long usedBytes(long name, int length) {
         try {
-            long entry = access.peekEntry(name, length);
-            StreamRoom room = find(access.lockedShard(), name, length);
+            long entry = access.openEntryWithoutTouch(name, length);
+            StreamRoom room = findVisibleRoom(access.lockedShard(), name, length);
             return entry != 0 ? KeyValueEntry.bytes(entry) : room != null ? RoomCopier.bytes(room) : 0;
         } finally {
             access.close();
@@ -83,7 +83,7 @@ public final class RoomKeyspaceAdapter {
     }
 
     /** Whether a room has this name, regardless of the client's permissions. Locks its shard. */
-    public boolean exists(long name, int length) {
+    public boolean roomExists(long name, int length) {
         boolean exists = access.openRoom(name, length) != null;
         access.close();
         return exists;
@@ -95,7 +95,7 @@ public final class RoomKeyspaceAdapter {
     }
 
     /** Whether the client sees a room as a key. */
-    public boolean isKey(StreamRoom room) {
+    public boolean isVisibleAsKey(StreamRoom room) {
         return !room.isExpired(access.now())
                 && (hasPermission(Permission.READ, room) || hasPermission(Permission.CONFIGURE, room))
                 && !node.internalRooms().contains(room.database(), room.name());
@@ -111,14 +111,14 @@ public final class RoomKeyspaceAdapter {
      * @throws SynapException NO_PERMISSION if the client lacks the permission on the room with this name, or if the
      *     room is internal
      */
-    public void require(Permission permission, int database, byte[] name) {
+    public void requireRoomPermission(Permission permission, int database, byte[] name) {
         try {
             permissions.require(PermissionDomain.STREAM, permission, name);
         } catch (SynapException e) {
             access.transaction.noteDeniedRoom(e);
             throw e;
         }
-        access.ensureWritable(Bytes.of(name));
+        access.requireUnreservedRoom(Bytes.of(name));
         if (node.internalRooms().contains(database, name)) {
             throw new RestrictionException(
                     ErrorCode.NO_PERMISSION, "this room belongs to the server or to a topic, and is not a key");
@@ -147,13 +147,13 @@ public final class RoomKeyspaceAdapter {
         if ((OperationType.isKeyOperation(type) ? table.count() : table.expiringCount()) == 0) {
             return null;
         }
-        long name = EncodedOperation.key(operation);
+        long name = EncodedOperation.keyAddress(operation);
         int length = EncodedOperation.keyLength(operation);
         shard.selectDatabase(EncodedOperation.database(operation));
         if (OperationType.isKeyOperation(type)) {
-            StreamRoom room = find(shard, name, length);
+            StreamRoom room = findVisibleRoom(shard, name, length);
             boolean canAffectRoom =
-                    type != OperationType.FLUSH && !EncodedOperation.has(operation, OperationFlags.EVICTED);
+                    type != OperationType.FLUSH && !EncodedOperation.hasFlag(operation, OperationFlags.EVICTED);
             return room != null && canAffectRoom && shard.peek(name, length, access.now()) == 0 ? room : null;
         }
         StreamRoom room = OperationType.isStreamType(type) ? shard.streams().find(name, length) : null;
@@ -165,7 +165,8 @@ public final class RoomKeyspaceAdapter {
      * first. A live room is treated like a key: SET and collection stores replace it, EXPIRE changes its TTL, and
      * DELETE removes it.
      */
-    OperationOutcome write(int shardIndex, long operation, OperationResultSink sink, OperationOutcome outcome) {
+    OperationOutcome resolveConflictAndWrite(
+            int shardIndex, long operation, OperationResultSink sink, OperationOutcome outcome) {
         long consumerGroupShards =
                 EncodedOperation.database(operation) == 0 ? exclusiveGroupShards(1L << shardIndex) : 0;
         access.begin(1L << shardIndex | notYetLocked(consumerGroupShards));
@@ -173,27 +174,27 @@ public final class RoomKeyspaceAdapter {
             // Look the room up again, because the shard was unlocked after the caller's check.
             StreamRoom room = conflictingRoom(access.shard(shardIndex), operation);
             if (room == null) {
-                return access.writeTo(shardIndex, operation, sink);
+                return access.writeWithoutAdmission(shardIndex, operation, sink);
             }
             outcome.clear();
             if (room.isExpired(access.now())) {
-                remove(List.of(room), OperationType.ROOM_EXPIRED, null);
-                return access.writeTo(shardIndex, operation, sink);
+                removeRoomsAndGroups(List.of(room), OperationType.ROOM_EXPIRED, null);
+                return access.writeWithoutAdmission(shardIndex, operation, sink);
             }
-            ensureTypeIndependent(operation);
+            requireTypeIndependent(operation);
             if (EncodedOperation.type(operation) == OperationType.SET) {
                 return replaceRoomWithValue(shardIndex, room, operation, outcome);
             }
-            require(Permission.CONFIGURE, room.database(), room.name());
+            requireRoomPermission(Permission.CONFIGURE, room.database(), room.name());
             if (EncodedOperation.type(operation) == OperationType.EXPIRE) {
                 return changeRoomTtl(shardIndex, room, operation, outcome);
             }
             boolean storesValue = storesValue(operation);
             access.batches().ensureValueFits(operation);
             // An overwrite emits no keyspace event for the removal; a plain deletion emits the default event (null).
-            remove(List.of(room), OperationType.ROOM_DELETE, storesValue ? KeyspaceEventType.NONE : null);
+            removeRoomsAndGroups(List.of(room), OperationType.ROOM_DELETE, storesValue ? KeyspaceEventType.NONE : null);
             if (storesValue) {
-                return access.writeTo(shardIndex, operation, sink);
+                return access.writeWithoutAdmission(shardIndex, operation, sink);
             }
             return removalOutcome(outcome);
         } finally {
@@ -202,9 +203,10 @@ public final class RoomKeyspaceAdapter {
     }
 
     /** @throws SynapException WRONG_TYPE unless the operation applies to a key of any type */
-    private static void ensureTypeIndependent(long operation) {
+    private static void requireTypeIndependent(long operation) {
         boolean appliesToAnyType = switch (EncodedOperation.type(operation)) {
-            case OperationType.SET, OperationType.DELETE -> !EncodedOperation.has(operation, OperationFlags.RETURN_OLD);
+            case OperationType.SET, OperationType.DELETE ->
+                !EncodedOperation.hasFlag(operation, OperationFlags.RETURN_OLD);
             case OperationType.EXPIRE -> true;
             case OperationType.COLLECTION ->
                 (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
@@ -238,25 +240,25 @@ public final class RoomKeyspaceAdapter {
 
     private OperationOutcome replaceRoomWithValue(
             int index, StreamRoom room, long operation, OperationOutcome outcome) {
-        if (EncodedOperation.has(operation, OperationFlags.IF_VERSION)) {
+        if (EncodedOperation.hasFlag(operation, OperationFlags.IF_VERSION)) {
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
-        if (EncodedOperation.has(operation, OperationFlags.IF_ABSENT)) {
+        if (EncodedOperation.hasFlag(operation, OperationFlags.IF_ABSENT)) {
             return outcome;
         }
-        require(Permission.CONFIGURE, room.database(), room.name());
+        requireRoomPermission(Permission.CONFIGURE, room.database(), room.name());
         access.batches().ensureValueFits(operation);
-        long deadline = EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE)
+        long deadline = EncodedOperation.hasFlag(operation, OperationFlags.KEEP_DEADLINE)
                 ? room.expiresAt()
                 : EncodedOperation.deadline(operation);
-        remove(List.of(room), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+        removeRoomsAndGroups(List.of(room), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
         return writeInSameDatabase(operation, index, encodeUnconditionalSet(operation, deadline));
     }
 
     /** Encodes an unconditional copy of a SET with this deadline. It is valid until the writer's next use. */
     private long encodeUnconditionalSet(long operation, long deadline) {
         long plain = beginWithSameKey(OperationType.SET, operation, deadline)
-                .putRaw(EncodedOperation.value(operation), EncodedOperation.valueLength(operation))
+                .putRaw(EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation))
                 .end();
         EncodedOperation.setEvent(plain, EncodedOperation.event(operation));
         EncodedOperation.setDatabase(plain, EncodedOperation.database(operation));
@@ -264,7 +266,7 @@ public final class RoomKeyspaceAdapter {
     }
 
     private OperationOutcome changeRoomTtl(int index, StreamRoom room, long operation, OperationOutcome outcome) {
-        boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
+        boolean expires = EncodedOperation.hasFlag(operation, OperationFlags.HAS_DEADLINE);
         long deadline = EncodedOperation.deadline(operation);
         // Nothing changes if the NX, XX, GT or LT condition of EXPIRE fails, or if PERSIST finds no TTL.
         if (expires
@@ -274,7 +276,7 @@ public final class RoomKeyspaceAdapter {
             return outcome;
         }
         if (expires && deadline <= access.now()) {
-            remove(List.of(room), OperationType.ROOM_DELETE, null);
+            removeRoomsAndGroups(List.of(room), OperationType.ROOM_DELETE, null);
             return removalOutcome(outcome);
         }
         long change =
@@ -287,13 +289,13 @@ public final class RoomKeyspaceAdapter {
     private OperationWriter beginWithSameKey(byte type, long original, long deadline) {
         int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
         return writer.begin(
-                type, flags, EncodedOperation.key(original), EncodedOperation.keyLength(original), deadline, 0);
+                type, flags, EncodedOperation.keyAddress(original), EncodedOperation.keyLength(original), deadline, 0);
     }
 
     private OperationOutcome writeInSameDatabase(long original, int index, long operation) {
         EncodedOperation.setDatabase(operation, EncodedOperation.database(original));
-        access.ensureFeatureLevel(operation);
-        return access.writeTo(index, operation, ShardAccessor.noSink());
+        access.requireOrRaiseFeatureLevel(operation);
+        return access.writeWithoutAdmission(index, operation, ShardAccessor.noSink());
     }
 
     /**
@@ -312,18 +314,18 @@ public final class RoomKeyspaceAdapter {
             // The first chunk of a large collection replaces the room, so later chunks do not conflict.
             boolean isAlreadyReplaced = replaced != null && replaced.contains(room);
             if (room != null && !isAlreadyReplaced && EncodedOperation.type(operation) != OperationType.EXPIRE) {
-                ensureTypeIndependent(operation);
-                require(Permission.CONFIGURE, room.database(), room.name());
+                requireTypeIndependent(operation);
+                requireRoomPermission(Permission.CONFIGURE, room.database(), room.name());
                 replaced = replaced == null ? new LinkedHashSet<>() : replaced;
                 replaced.add(room);
                 if (EncodedOperation.type(operation) == OperationType.SET
-                        && EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE)) {
+                        && EncodedOperation.hasFlag(operation, OperationFlags.KEEP_DEADLINE)) {
                     operations.replace(i, encodeUnconditionalSet(operation, room.expiresAt()));
                 }
             }
         }
         if (replaced != null) {
-            remove(List.copyOf(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+            removeRoomsAndGroups(List.copyOf(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
         }
     }
 
@@ -333,20 +335,20 @@ public final class RoomKeyspaceAdapter {
      *
      * @param event the keyspace event to emit; null for the default
      */
-    void remove(List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
+    void removeRoomsAndGroups(List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
         batch.clear();
         addRemoval(batch, rooms, type, event);
         access.batches().applyAll(batch, /* isMemoryStable= */ false);
         batch.clear();
     }
 
-    /** Adds the operations of {@link #remove} to a batch, with their databases already set. */
+    /** Adds the operations of {@link #removeRoomsAndGroups} to a batch, with their databases already set. */
     public void addRemoval(OperationBatch batch, List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
         Set<Bytes> names = new HashSet<>();
         for (StreamRoom room : rooms) {
             long operation = writer.begin(type, Bytes.of(room.name())).end();
             EncodedOperation.setDatabase(operation, room.database());
-            if (event != null && access.mayUseLevel(KEYSPACE_EVENT_FEATURE_LEVEL)) {
+            if (event != null && access.mayUseFeatureLevel(KEYSPACE_EVENT_FEATURE_LEVEL)) {
                 event.writeTo(operation);
             }
             batch.add(operation);
@@ -354,11 +356,11 @@ public final class RoomKeyspaceAdapter {
                 names.add(Bytes.of(room.name()));
             }
         }
-        exclusiveGroups(names).forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
+        lockAndListExclusiveGroups(names).forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
     }
 
     /** The exclusive groups that read one of these rooms of database 0. Their shards join the transaction. */
-    public List<Bytes> exclusiveGroups(Set<Bytes> rooms) {
+    public List<Bytes> lockAndListExclusiveGroups(Set<Bytes> rooms) {
         List<Bytes> groups = new ArrayList<>();
         long roomShards = 0;
         for (Bytes room : rooms) {
@@ -368,7 +370,7 @@ public final class RoomKeyspaceAdapter {
         access.transaction.locks.acquireMore(notYetLocked(shards));
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             groups.addAll(
-                    node.shard(Long.numberOfTrailingZeros(remaining)).topics().groupsOf(Source.ROOM, rooms));
+                    node.shard(Long.numberOfTrailingZeros(remaining)).topics().groupsConsuming(Source.ROOM, rooms));
         }
         return groups;
     }
@@ -378,7 +380,7 @@ public final class RoomKeyspaceAdapter {
      *
      * @throws ShardBusyException if one of them is held
      */
-    public void lockExclusiveGroups() {
+    public void lockExclusiveGroupShards() {
         long roomShards = 0;
         for (long remaining = access.transaction.locks.held(); remaining != 0; remaining &= remaining - 1) {
             Shard shard = node.shard(Long.numberOfTrailingZeros(remaining));
@@ -402,19 +404,19 @@ public final class RoomKeyspaceAdapter {
     private long exclusiveGroupShards(long roomShards) {
         long shards = 0;
         for (int index = 0; roomShards != 0 && index < HashSlots.SHARDS; index++) {
-            shards |= (node.shard(index).topics().roomShards() & roomShards) != 0 ? 1L << index : 0;
+            shards |= (node.shard(index).topics().consumedRoomShardMask() & roomShards) != 0 ? 1L << index : 0;
         }
         return shards & node.groups().servedShards();
     }
 
     /** Removes the expired room with the earliest deadline from a shard; returns whether there was one. */
-    boolean removeExpired(int index) {
+    boolean removeFirstExpiredRoom(int index) {
         access.begin(1L << index);
         try {
             StreamRoom room = node.shard(index).streams().roomIndex().firstToExpire();
             boolean isDue = room != null && room.isExpired(access.now());
             if (room != null && isDue) {
-                remove(List.of(room), OperationType.ROOM_EXPIRED, null);
+                removeRoomsAndGroups(List.of(room), OperationType.ROOM_EXPIRED, null);
             }
             return isDue;
         } finally {

@@ -127,8 +127,8 @@ public final class RoomSealer {
 
     private long withLockedShard(int index, ShardAccessor access, ToLongFunction<Shard> action) {
         Shard shard = node.shard(index);
-        access.ensureLogSpace();
-        if (!shard.isServed() || !shard.locking().lockUnless(ShardLock.LONG)) {
+        access.requireLogSpace();
+        if (!shard.isServed() || !shard.shardLock().lockUnless(ShardLock.LONG)) {
             return 0;
         }
         try {
@@ -147,9 +147,9 @@ public final class RoomSealer {
         try {
             long encoded = StreamOperationCodec.write(operation, writer);
             EncodedOperation.setDatabase(encoded, room.database());
-            access.ensureFeatureLevel(encoded);
+            access.requireOrRaiseFeatureLevel(encoded);
             long before = shard.sequence();
-            access.applyAndLog(shard.index(), encoded);
+            access.applyControlOperation(shard.index(), encoded);
             return shard.sequence() != before;
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.

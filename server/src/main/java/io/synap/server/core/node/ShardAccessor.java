@@ -41,10 +41,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The owner processes requests in batches:
  *
  * <ol>
- *   <li>{@link #tick} reads the clock once for the batch, and {@link #beginCommand} starts each command.
+ *   <li>{@link #refreshClockAndBudget} reads the clock once for the batch, and {@link #beginCommand} starts each command.
  *   <li>Before a write, call {@link #hasLogSpace}. If it returns false, stop, and continue after {@link #whenLogSpace}.
  *   <li>{@link #endBatch} wakes the log writer.
- *   <li>The results may be sent once {@link DataNode#synced} has reached {@link #takeAwaitedPosition}. That applies to
+ *   <li>The results may be sent once {@link DataNode#syncedPosition} has reached {@link #takeAwaitedPosition}. That applies to
  *       reads too, which may have seen writes that are not durable yet.
  * </ol>
  *
@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A refused write has changed nothing. An event loop does not wait for a long-running script, and gets
  * {@link ShardBusyException} instead. An unexpected exception while an operation is applied or logged stops the node,
- * see {@link DataNode#fault}.
+ * see {@link DataNode#failStop}.
  */
 public final class ShardAccessor {
     private static final int SCRATCH_RETAINED_BYTES_MAX = 1024 * 1024;
@@ -110,17 +110,17 @@ public final class ShardAccessor {
     /** Whether the current command has made a change that is not idempotent. */
     private boolean hasChanged;
 
-    /** The number of writes made through this accessor. */
-    private long changes;
+    /** The number of effects made through this accessor: writes, and messages that transactions publish. */
+    private long effectCount;
 
-    /** The shards of the current command's failed {@link #ensureServed} check, as a bit mask. */
+    /** The shards of the current command's failed {@link #requireShardsServed} check, as a bit mask. */
     private long refusedShards;
 
     /**
      * The shards to treat as migrating, so that a request cannot overtake the client's earlier forwarded requests; a
      * bit mask.
      */
-    private long fencedShards;
+    private long shardsTreatedAsMigrating;
 
     ShardAccessor(DataNode node, WriteAdmissionControl admission) {
         this.node = node;
@@ -140,7 +140,7 @@ public final class ShardAccessor {
         this.historyReader = new HistoryReader(this);
         this.lateAttempts = new LateAttemptGuard(node, this, admission);
         this.batches = new ShardBatchWriter(node, this, admission, idempotencyStamper);
-        tick();
+        refreshClockAndBudget();
     }
 
     public ShardBatchWriter batches() {
@@ -169,16 +169,19 @@ public final class ShardAccessor {
         return rooms;
     }
 
-    /** Reads the clock for the operations that follow. Once per batch is enough. */
-    public void tick() {
+    /**
+     * Reads the clock for the operations that follow, except in a transaction, and refreshes the cached free memory if
+     * that is due. Once per batch is enough.
+     */
+    public void refreshClockAndBudget() {
         if (!isInTransaction()) {
             now = clock.tick();
         }
-        admission.tick();
+        admission.refreshFreeBytesIfDue();
     }
 
-    /** Uses the leader's time from a read fence to decide which keys have expired, until the next {@link #tick}. */
-    public void readAt(long leaderMillis) {
+    /** Uses the leader's time from a read fence to decide which keys have expired, until the next {@link #refreshClockAndBudget}. */
+    public void setReadTime(long leaderMillis) {
         now = leaderMillis;
     }
 
@@ -188,12 +191,12 @@ public final class ShardAccessor {
     }
 
     /** Changes the database, also within a transaction. A shard that was obtained earlier must be obtained again. */
-    public void select(int number) {
+    public void selectDatabase(int number) {
         database = number;
     }
 
     /** Sets the keyspace event type of this command's next operation, for notifications and the change feed. */
-    public void event(@Nullable KeyspaceEventType next) {
+    public void setNextEventType(@Nullable KeyspaceEventType next) {
         pendingEventType = next;
     }
 
@@ -206,10 +209,10 @@ public final class ShardAccessor {
         if (database != 0 && OperationType.hasDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
-        if (transaction.followsWrite() && canExceedValueLimit(operation)) {
+        if (transaction.hasEarlierCommandWritten() && canExceedValueLimit(operation)) {
             EncodedOperation.allowOvershoot(operation);
         }
-        ensureFeatureLevel(operation);
+        requireOrRaiseFeatureLevel(operation);
     }
 
     private boolean canExceedValueLimit(long operation) {
@@ -226,7 +229,7 @@ public final class ShardAccessor {
      * transaction cannot roll back and should not fail halfway.
      */
     public int messageLimit(int bytesMax) {
-        return transaction.followsWrite()
+        return transaction.hasEarlierCommandWritten()
                 ? EngineOptions.withOvershoot(bytesMax, node.engine().valueBytesMax())
                 : bytesMax;
     }
@@ -242,12 +245,12 @@ public final class ShardAccessor {
      * Whether operations of this feature level (data format version) may be written. Always true on a standalone
      * server, which raises its level on first use.
      */
-    public boolean mayUseLevel(int level) {
-        return node.leadership() == null || node.featureLevel().allows(level);
+    public boolean mayUseFeatureLevel(int level) {
+        return node.leaderTracker() == null || node.featureLevel().allows(level);
     }
 
-    void ensureFeatureLevel(long operation) {
-        node.featureLevel().use(EncodedOperation.featureLevel(operation), node.leadership() != null);
+    void requireOrRaiseFeatureLevel(long operation) {
+        node.featureLevel().use(EncodedOperation.featureLevel(operation), node.leaderTracker() != null);
     }
 
     /** The time of the current batch on the engine's monotonic clock, see {@link NodeClock}. */
@@ -258,8 +261,8 @@ public final class ShardAccessor {
     /**
      * Converts engine time to wall-clock time, for clients. 0 and the maximum mean no time, and are returned unchanged.
      */
-    public long toWall(long stateMillis) {
-        return clock.toWall(stateMillis);
+    public long toWall(long engineMillis) {
+        return clock.toWall(engineMillis);
     }
 
     /** Converts a client's wall-clock time to engine time; the result is at least 1. */
@@ -278,10 +281,10 @@ public final class ShardAccessor {
      * @throws ShardNotServedException if this node does not serve it; then no shard is locked
      */
     public Shard open(long name, int length) {
-        return markOpen(lockNamed(name, length));
+        return markOpen(lockShardOfName(name, length));
     }
 
-    private Shard lockNamed(long name, int length) {
+    private Shard lockShardOfName(long name, int length) {
         int index = HashSlots.shardOf(name, length);
         usedShards |= 1L << index;
         return lockServed(index);
@@ -295,15 +298,15 @@ public final class ShardAccessor {
     Shard lockServed(int index) {
         Shard shard = node.shard(index);
         while (true) {
-            if (shard.isServed() && (fencedShards & 1L << index) == 0) {
-                acquire(shard);
+            if (shard.isServed() && (shardsTreatedAsMigrating & 1L << index) == 0) {
+                lockShard(shard);
                 if (shard.isServed()) {
-                    checkAttemptFence(shard);
+                    rejectStaleAttempt(shard);
                     return shard;
                 }
                 shard.unlock();
             }
-            ensureServed(1L << index);
+            requireShardsServed(1L << index);
         }
     }
 
@@ -311,7 +314,7 @@ public final class ShardAccessor {
      * Refuses a delayed attempt of a request whose retry has already reached this shard, and then unlocks the shard. A
      * shard that is locked only for eviction is not checked.
      */
-    private void checkAttemptFence(Shard shard) {
+    private void rejectStaleAttempt(Shard shard) {
         try {
             lateAttempts.checkFence(usedShards & 1L << shard.index());
         } catch (RuntimeException e) {
@@ -325,15 +328,15 @@ public final class ShardAccessor {
      *
      * @throws ShardBusyException if a script holds it
      */
-    void acquire(Shard shard) {
+    void lockShard(Shard shard) {
         if (transaction.depth != 0) {
             transaction.locks.acquireMore(1L << shard.index());
         }
         // A metrics reader never waits for a script, a thread that may block always waits, and an event loop gives up
         // if a long script holds the shard.
         if (isMetricsReader) {
-            shard.locking().lockForInspection();
-        } else if (!shard.locking().lockUnless(mayBlock ? Integer.MAX_VALUE : ShardLock.LONG)) {
+            shard.shardLock().lockForInspection();
+        } else if (!shard.shardLock().lockUnless(mayBlock ? Integer.MAX_VALUE : ShardLock.LONG)) {
             throw node.longScriptLocks().busy();
         }
         shard.selectDatabase(database);
@@ -347,7 +350,7 @@ public final class ShardAccessor {
     /** Enqueues the recorded notifications, unless a transaction does so at its end. */
     void commitNotifications(int shard) {
         if (transaction.depth == 0) {
-            notifications.commit(walPositions.requiredPosition(shard));
+            notifications.enqueueBuffered(walPositions.requiredPosition(shard));
         }
     }
 
@@ -357,24 +360,24 @@ public final class ShardAccessor {
      *
      * @throws SynapException {@link ShardNotServedException}, or CROSS_SLOT if they are in several groups
      */
-    public void ensureServed(long shards) {
-        ensureServed(shards, -1);
+    public void requireShardsServed(long shards) {
+        requireShardsServed(shards, -1);
     }
 
     /** @param slot the hash slot in these shards to report in a Redis redirect; -1 for any */
-    public void ensureServed(long shards, int slot) {
+    public void requireShardsServed(long shards, int slot) {
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             if (!node.shard(Long.numberOfTrailingZeros(remaining)).isServed()) {
-                SynapException refusal = node.groups().refusal(shards, slot);
+                SynapException refusal = node.groups().errorIfNotServed(shards, slot);
                 if (refusal != null) {
                     refusedShards = shards;
                     throw refusal;
                 }
             }
         }
-        if ((shards & fencedShards) != 0) {
+        if ((shards & shardsTreatedAsMigrating) != 0) {
             refusedShards = shards;
-            throw ShardNotServedException.moving(Long.numberOfTrailingZeros(shards & fencedShards));
+            throw ShardNotServedException.moving(Long.numberOfTrailingZeros(shards & shardsTreatedAsMigrating));
         }
         usedShards |= shards;
     }
@@ -396,28 +399,28 @@ public final class ShardAccessor {
 
     void markChanged() {
         hasChanged = true;
-        changes++;
+        effectCount++;
     }
 
-    /** Counts a message that the transaction publishes at its end in {@link #changes}. */
-    public void countPublished() {
-        changes++;
+    /** Counts a message that the transaction publishes at its end in {@link #effectCount}. */
+    public void countPublishAsEffect() {
+        effectCount++;
     }
 
-    /** A counter that increases whenever a command changes something. */
-    public long changes() {
-        return changes;
+    /** A counter that increases with each write, and with each message that a transaction publishes. */
+    public long effectCount() {
+        return effectCount;
     }
 
     /**
      * Treats these shards as migrating until the next call, because the client has earlier requests for them in flight
      * in another shard group.
      */
-    public void fenceShards(long shards) {
-        fencedShards = shards;
+    public void setShardsTreatedAsMigrating(long shards) {
+        shardsTreatedAsMigrating = shards;
     }
 
-    /** The shards of the current command's failed {@link #ensureServed} check; bit i is shard i. */
+    /** The shards of the current command's failed {@link #requireShardsServed} check; bit i is shard i. */
     public long refusedShards() {
         return refusedShards;
     }
@@ -441,10 +444,10 @@ public final class ShardAccessor {
      * Locks the shard with this index and returns it; {@link #close} must follow. Returns an empty placeholder if this
      * node does not serve the shard.
      */
-    public Shard openAt(int index) {
+    public Shard openShardOrPlaceholder(int index) {
         Shard shard = node.shard(index);
         if (shard.isServed()) {
-            acquire(shard);
+            lockShard(shard);
         } else {
             shard = node.engine().placeholderShard();
             shard.lock();
@@ -452,13 +455,16 @@ public final class ShardAccessor {
         return markOpen(shard);
     }
 
-    /** As {@link #openAt}, but null if it is not served here. {@link #close} must follow in any case. */
+    /** As {@link #openShardOrPlaceholder}, but null if it is not served here. {@link #close} must follow in any case. */
     public @Nullable Shard openIfServed(int index) {
-        return openAt(index).equals(node.shard(index)) && lockedShard().isServed() ? lockedShard() : null;
+        return openShardOrPlaceholder(index).equals(node.shard(index))
+                        && lockedShard().isServed()
+                ? lockedShard()
+                : null;
     }
 
     /** Makes the reply wait until the writes to all shards so far are durable, as if it had read every shard. */
-    public void observeAll() {
+    public void holdReplyForAllShards() {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             walPositions.observe(index);
         }
@@ -494,7 +500,7 @@ public final class ShardAccessor {
      * the reply waits only for that entry to be durable, so it must not expose other data of the shard.
      */
     public long openEntry(long key, int keyLength) {
-        Shard shard = lockNamed(key, keyLength);
+        Shard shard = lockShardOfName(key, keyLength);
         lockedShard = shard;
         long entry = shard.find(key, keyLength, now);
         walPositions.observe(shard.index(), entry);
@@ -508,7 +514,7 @@ public final class ShardAccessor {
      */
     public long openEntry(long key, int keyLength, ValueType type) {
         long entry = openEntry(key, keyLength);
-        if (!hasType(lockedShard(), entry, key, keyLength, type)) {
+        if (!isAbsentOrHasType(lockedShard(), entry, key, keyLength, type)) {
             close();
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
@@ -528,20 +534,20 @@ public final class ShardAccessor {
     public long findLocked(int index, long key, int keyLength, ValueType type) {
         Shard shard = shard(index);
         long entry = shard.find(key, keyLength, now);
-        if (!hasType(shard, entry, key, keyLength, type)) {
+        if (!isAbsentOrHasType(shard, entry, key, keyLength, type)) {
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
         return entry;
     }
 
-    private boolean hasType(Shard shard, long entry, long key, int keyLength, ValueType type) {
-        return entry != 0 ? KeyValueEntry.type(entry) == type : rooms().find(shard, key, keyLength) == null;
+    private boolean isAbsentOrHasType(Shard shard, long entry, long key, int keyLength, ValueType type) {
+        return entry != 0 ? KeyValueEntry.type(entry) == type : rooms().findVisibleRoom(shard, key, keyLength) == null;
     }
 
     /** Whether a shard that this accessor has locked has a key, or a room that counts as one. */
     public boolean existsLocked(long key, int keyLength) {
         return findLocked(key, keyLength) != 0
-                || rooms().find(shard(HashSlots.shardOf(key, keyLength)), key, keyLength) != null;
+                || rooms().findVisibleRoom(shard(HashSlots.shardOf(key, keyLength)), key, keyLength) != null;
     }
 
     /** Locks the shard of a room, and returns the room; null if it is absent or expired. {@link #close} must follow. */
@@ -550,14 +556,14 @@ public final class ShardAccessor {
     }
 
     /** As {@link #openEntry}, without an effect on the key's access statistics. */
-    public long peekEntry(long key, int keyLength) {
+    public long openEntryWithoutTouch(long key, int keyLength) {
         return open(key, keyLength).peek(key, keyLength, now);
     }
 
     /** Whether a key exists. Locks its shard, without an effect on the key's access statistics. */
     public boolean isPresent(long key, int keyLength) {
         Shard shard = node.shard(HashSlots.shardOf(key, keyLength));
-        acquire(shard);
+        lockShard(shard);
         try {
             return shard.peek(key, keyLength, now) != 0;
         } finally {
@@ -584,7 +590,7 @@ public final class ShardAccessor {
 
     /** Whether keymiss notifications have subscribers. */
     public boolean notifiesMisses() {
-        return notifications.wantsMisses() && transaction.dryRun == null;
+        return notifications.areMissEventsEnabled() && transaction.dryRun == null;
     }
 
     /** Reports that a key was read and does not exist. The key's shard must be locked by this accessor. */
@@ -641,7 +647,7 @@ public final class ShardAccessor {
      * <p>A transaction locks further shards on demand, which can fail with {@link ShardBusyException}. Only the first
      * write is refused for lack of memory, and keys are evicted after the transaction.
      *
-     * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no transaction has started
+     * @throws SynapException as {@link #requireShardsServed}, or {@link ShardBusyException}; then no transaction has started
      */
     public void begin(long shards) {
         begin(shards, /* mayExpand= */ false);
@@ -655,10 +661,10 @@ public final class ShardAccessor {
      *     time, and none begins while a transaction is paused
      */
     public void begin(long shards, boolean mayExpand) {
-        ensureServed(shards);
+        requireShardsServed(shards);
         transaction.enter(shards, mayExpand, mayBlock, now);
         try {
-            ensureServed(shards);
+            requireShardsServed(shards);
             lateAttempts.checkFence(shards);
             if (mayExpand) {
                 node.longScriptLocks().ensureNonePaused();
@@ -682,11 +688,11 @@ public final class ShardAccessor {
                 walPositions.recordWrites(transaction.writtenShards, position);
             }
             syncPosition = walPositions.observeAll(transaction.locks.held());
-            notifications.commit(syncPosition);
+            notifications.enqueueBuffered(syncPosition);
         } catch (Throwable e) {
-            throw node.fault(e);
+            throw node.failStop(e);
         } finally {
-            transaction.end();
+            transaction.releaseAndReset();
         }
         List<LongConsumer> actions = transaction.afterCommitActions;
         if (!actions.isEmpty()) {
@@ -696,8 +702,8 @@ public final class ShardAccessor {
     }
 
     /** @throws SynapException if no further command may write: LIMIT_REACHED after too many writes, or the refusal of an earlier step */
-    public void ensureTransactionCapacity(boolean addsData) {
-        transaction.ensureCapacity(transactionLimit(), addsData);
+    public void admitTransactionWrite(boolean addsData) {
+        transaction.admitWriteCommand(transactionLimit(), addsData);
     }
 
     public TransactionSizeLimit transactionLimit() {
@@ -735,7 +741,7 @@ public final class ShardAccessor {
     }
 
     /** Like {@link #begin}, but without checking that this node serves the shards. */
-    public void lockAny(long shards) {
+    public void beginWithoutOwnershipCheck(long shards) {
         transaction.enter(shards, /* mayExpand= */ false, mayBlock, now);
     }
 
@@ -743,7 +749,7 @@ public final class ShardAccessor {
 
     /** A buffer of at least this size, to encode an operation in; valid until the next call. */
     public long scratch(long bytes) {
-        return scratch.ensure(bytes, 0);
+        return scratch.ensureCapacity(bytes, 0);
     }
 
     /** Whether only the server writes to a room. */
@@ -752,14 +758,14 @@ public final class ShardAccessor {
     }
 
     /** @throws SynapException NO_PERMISSION if only the server writes to the room */
-    public void ensureWritable(long room, int length) {
+    public void requireUnreservedRoom(long room, int length) {
         if (isReservedRoom(room, length)) {
             throw reservedRoomError();
         }
     }
 
     /** Throws NO_PERMISSION if only the server may write to the room. */
-    public void ensureWritable(Bytes room) {
+    public void requireUnreservedRoom(Bytes room) {
         if (node.isReservedRoom(room)) {
             throw reservedRoomError();
         }
@@ -776,7 +782,7 @@ public final class ShardAccessor {
     }
 
     /** Returns the default settings for creating a room with this name. */
-    public @Nullable Settings defaultsOf(NativeRange room) {
+    public @Nullable Settings defaultRoomSettings(NativeRange room) {
         return node.internalRooms().defaultsOf(database(), room);
     }
 
@@ -793,7 +799,7 @@ public final class ShardAccessor {
      * Checks that the log can take an additional operation, such as an eviction, beyond the size passed to
      * {@link #hasLogSpace}.
      */
-    void ensureLogSpace() {
+    void requireLogSpace() {
         // A transaction is one record, and must not stop halfway.
         if (!transaction.hasWritten()) {
             spaceGuard.ensureCapacity();
@@ -835,30 +841,30 @@ public final class ShardAccessor {
      * Executes one operation on one key: it is applied and appended to the log under the shard's lock. The outcome is valid
      * until the next call.
      *
-     * @throws SynapException OUT_OF_MEMORY if it does not fit, or as {@link DataNode#refusal}; then nothing has changed
+     * @throws SynapException OUT_OF_MEMORY if it does not fit, or as {@link DataNode#writeRefusal}; then nothing has changed
      */
     public OperationOutcome write(long operation, OperationResultSink sink) {
         // Consume the pending event type first, so that a refusal does not leave it for the next operation.
         applyPendingEventType(operation);
-        node.ensureServing();
-        ensureLogSpace();
+        node.requireWritableRole();
+        requireLogSpace();
         int index = DataNode.shardIndex(operation);
         if (!node.shard(index).isServed() && !isSystemRecordOperation(operation)) {
             // Redirect before admission control, so that this group's memory is no reason to refuse another group's
             // write.
-            ensureServed(1L << index);
+            requireShardsServed(1L << index);
         }
         usedShards |= 1L << index;
         prepareOperation(operation);
-        long stamped = idempotencyStamper.stamped(operation);
+        long stamped = idempotencyStamper.stampIfInSession(operation);
         idempotencyStamper.admit(admission, operation, stamped, this);
         byte type = EncodedOperation.type(operation);
-        if (writeTo(index, stamped, sink).applied()) {
-            changes++;
+        if (writeWithoutAdmission(index, stamped, sink).applied()) {
+            effectCount++;
             // Creating or configuring a queue or room is idempotent, so the command can still be retried or forwarded.
             hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
         } else if (outcome.rejection() == ErrorCode.INVALID_ARGUMENT) {
-            idempotencyStamper.ensureNotReused(stamped, this);
+            idempotencyStamper.checkRequestNumberNotReused(stamped, this);
         }
         return outcome;
     }
@@ -872,45 +878,45 @@ public final class ShardAccessor {
     }
 
     /** Like {@link #write}, but for a given shard, and without stamping or admission control. */
-    OperationOutcome writeTo(int index, long operation, OperationResultSink sink) {
+    OperationOutcome writeWithoutAdmission(int index, long operation, OperationResultSink sink) {
         Shard shard = node.shard(index);
         boolean hasConflictingRoom = false;
         if (isSystemRecordOperation(operation)) {
-            acquire(shard);
+            lockShard(shard);
         } else {
             var _ = lockServed(index);
         }
         try {
-            node.ensureServing();
+            node.requireWritableRole();
             if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) {
                 // The name belongs to a room that Redis clients see as a key, or to an expired room. That is handled
                 // after unlocking, because it may need further shards.
                 hasConflictingRoom = true;
             } else if (OperationType.deliversEvents(EncodedOperation.type(operation))) {
-                deliver(shard, operation, sink);
+                applyGroupDelivery(shard, operation, sink);
             } else {
                 apply(shard, operation, sink);
             }
         } catch (SynapException e) {
             throw e;
         } catch (Throwable e) {
-            throw node.fault(e);
+            throw node.failStop(e);
         } finally {
             shard.unlock();
         }
-        return hasConflictingRoom ? rooms.write(index, operation, sink, outcome) : outcome;
+        return hasConflictingRoom ? rooms.resolveConflictAndWrite(index, operation, sink, outcome) : outcome;
     }
 
     /** Applies a consumer group's read or claim. If the group is throttled, the outcome is OUT_OF_MEMORY. */
-    private void deliver(Shard shard, long operation, OperationResultSink sink) {
-        if (!admission.admitsDelivery(shard, operation)) {
+    private void applyGroupDelivery(Shard shard, long operation, OperationResultSink sink) {
+        if (!admission.tryAdmitOrThrottleDelivery(shard, operation)) {
             outcome.clear();
             outcome.markRejected(ErrorCode.OUT_OF_MEMORY, 0);
             walPositions.observe(shard.index());
             return;
         }
         // Fetch events that have moved to disk first, so that a cache miss cannot interrupt the operation.
-        historyReader.stage(shard, operation);
+        historyReader.prefetchDeliveryEvents(shard, operation);
         long before = shard.streams().usedBytes();
         apply(shard, operation, sink);
         admission.chargeDelivery(shard.streams().usedBytes() - before);
@@ -925,14 +931,14 @@ public final class ShardAccessor {
             if (transaction.dryRun != null) {
                 // A dry run only finds the stream events that must be loaded from disk, so it aborts the command
                 // instead of writing.
-                throw transaction.dryRun.stop(shard, operation);
+                throw transaction.dryRun.abortException(shard, operation);
             }
             transaction.ensureUndeliveredNotRemoved(operation);
-            transaction.ensureRecordCapacity(1, EncodedOperation.length(operation));
+            transaction.requireRecordCapacity(1, EncodedOperation.length(operation));
             var _ = applyInTransaction(shard, operation, sink, /* isMemoryStable= */ false);
         } else {
             notifications.apply(shard, operation, now, outcome, sink);
-            append(shard, operation);
+            logIfApplied(shard, operation);
         }
         idempotencyStamper.onExecuted(shard, operation, outcome, this);
     }
@@ -941,34 +947,34 @@ public final class ShardAccessor {
      * Processes at most this number of expired items of a shard. The log must have space for {@link
      * ExpiryOperationBuilder#OPERATION_BYTES_MAX}; the names of the removed keys are logged. Does nothing if the node may not write.
      */
-    OperationOutcome advance(int index, long itemsMax) {
+    OperationOutcome expireDueItems(int index, long itemsMax) {
         Shard shard = node.shard(index);
         outcome.clear();
-        if (!shard.locking().lockUnless(ShardLock.LONG)) {
+        if (!shard.shardLock().lockUnless(ShardLock.LONG)) {
             return outcome;
         }
         try {
-            if (!node.isServing() || !shard.isServed()) {
+            if (!node.acceptsWrites() || !shard.isServed()) {
                 return outcome;
             }
             long proposed =
                     expiryBuilder.beginOperation(itemsMax, shard.databases().earliestDueDatabase());
             notifications.apply(shard, proposed, now, outcome, expiryBuilder);
-            append(shard, expiryBuilder.operationToLog(itemsMax, outcome.number()));
+            logIfApplied(shard, expiryBuilder.operationToLog(itemsMax, outcome.number()));
         } catch (Throwable e) {
-            throw node.fault(e);
+            throw node.failStop(e);
         } finally {
             shard.unlock();
         }
         return outcome;
     }
 
-    private void append(Shard shard, long operation) {
-        append(shard, operation, outcome);
+    private void logIfApplied(Shard shard, long operation) {
+        logIfApplied(shard, operation, outcome);
     }
 
     /** Logs an operation that a locked shard has executed outside a transaction, if it was applied. */
-    void append(Shard shard, long operation, OperationOutcome outcome) {
+    void logIfApplied(Shard shard, long operation, OperationOutcome outcome) {
         int index = shard.index();
         if (outcome.applied()) {
             node.keyChanges().onApplied(index, operation);
@@ -984,7 +990,7 @@ public final class ShardAccessor {
             }
             walPositions.observe(index);
         }
-        notifications.commit(walPositions.requiredPosition(index));
+        notifications.enqueueBuffered(walPositions.requiredPosition(index));
     }
 
     /**
@@ -992,11 +998,11 @@ public final class ShardAccessor {
      *
      * @throws SynapException OUT_OF_MEMORY if they cannot
      */
-    public void admit(long bytes) {
-        admission.admitBytes(bytes, bytes, this);
+    public void admitMessagingGrowth(long bytes) {
+        admission.admitMessagingGrowth(bytes, bytes, this);
     }
 
-    /** Like {@link #admit(long)}, for a key's entry. {@code sparedKey} is not evicted to make space. */
+    /** Like {@link #admitMessagingGrowth(long)}, for a key's entry. {@code sparedKey} is not evicted to make space. */
     public void admitEntry(long bytes, long sparedKey, int sparedLength) {
         admission.admitEntry(bytes, sparedKey, sparedLength, this);
     }
@@ -1021,11 +1027,11 @@ public final class ShardAccessor {
     /**
      * Checks that a write can be logged: the role allows writes, and the log and the disk have space.
      *
-     * @throws SynapException as {@link DataNode#refusal}; DISK_FULL if not even removals can be logged
+     * @throws SynapException as {@link DataNode#writeRefusal}; DISK_FULL if not even removals can be logged
      */
-    public void ensureServing() {
-        node.ensureServing();
-        ensureLogSpace();
+    public void requireCanLogWrite() {
+        node.requireWritableRole();
+        requireLogSpace();
         admission.admitRemoval();
     }
 
@@ -1033,19 +1039,19 @@ public final class ShardAccessor {
      * Checks the node's role in each step of a long write. A leader that has stepped down must fail the request
      * promptly, because a forwarding member waits only a few seconds.
      *
-     * @throws SynapException as {@link DataNode#refusal}
+     * @throws SynapException as {@link DataNode#writeRefusal}
      */
-    public void ensureWriteRole() {
-        node.ensureServing();
+    public void requireWritableRole() {
+        node.requireWritableRole();
     }
 
     /** @throws SynapException DISK_FULL unless the disk has space for more than removals */
-    public void ensureDiskSpace() {
-        admission.ensureDiskSpace();
+    public void requireDiskSpace() {
+        admission.requireDiskSpace();
     }
 
     /** Returns how many bytes of a consumer's error text the memory budget allows to be stored. */
-    public int keptErrorBytes(NativeRange error) {
+    public int storableErrorBytes(NativeRange error) {
         return node.budget().keptErrorBytes(error);
     }
 
@@ -1055,14 +1061,14 @@ public final class ShardAccessor {
     }
 
     /** Applies and logs a migration or seal operation. This accessor must have locked the shard. */
-    public void applyAndLog(int index, long operation) {
-        node.ensureServing();
+    public void applyControlOperation(int index, long operation) {
+        node.requireWritableRole();
         Shard shard = node.shard(index);
         try {
             shard.apply(operation, now, outcome, OperationResultSink.NONE);
-            append(shard, operation);
+            logIfApplied(shard, operation);
         } catch (Throwable e) {
-            throw node.fault(e);
+            throw node.failStop(e);
         }
     }
 
@@ -1078,7 +1084,7 @@ public final class ShardAccessor {
             if (!transaction.hasWritten()) {
                 transaction.hadDiskSpace = admission.hasDiskSpace();
             }
-            transaction.add(shard, operation, isMemoryStable || log == null);
+            transaction.addToLogRecord(shard, operation, isMemoryStable || log == null);
             node.keyChanges().onApplied(shard.index(), operation);
         } else if (outcome.deduplicated()) {
             walPositions.adoptShardPosition(shard.index());
@@ -1089,7 +1095,7 @@ public final class ShardAccessor {
     /** Ends a batch: wakes the log's writer for the appended operations, and releases a large scratch buffer. */
     public void endBatch() {
         admission.endBatch(this);
-        scratch.shrinkTo(SCRATCH_RETAINED_BYTES_MAX);
+        scratch.releaseIfLargerThan(SCRATCH_RETAINED_BYTES_MAX);
         notifications.endBatch();
         waker.endBatch(walPositions.lastWrite());
         node.idleDetector.reportActivity();
@@ -1099,21 +1105,21 @@ public final class ShardAccessor {
      * Makes this the accessor of an event loop: it no longer blocks on shards that scripts hold, and its wake-ups of
      * the log writer are coalesced on that loop.
      */
-    public void coalesceWakeUpsOn(Executor loop) {
+    public void bindToEventLoop(Executor loop) {
         mayBlock = false;
         waker.coalesceOn(loop);
     }
 
     /**
      * The log position that must be synced before the results since the last call may be sent; 0 if they can be sent at
-     * once. See {@link DataNode#synced}.
+     * once. See {@link DataNode#syncedPosition}.
      */
     public long takeAwaitedPosition() {
         return walPositions.takeAwaitedPosition();
     }
 
     /** The log position of the last write through this accessor; 0 without persistence. */
-    public long lastWrite() {
+    public long lastWritePosition() {
         return walPositions.lastWrite();
     }
 
@@ -1122,19 +1128,19 @@ public final class ShardAccessor {
      * behalf of this accessor's client; those writes must happen before this call. It takes no lock, so it cannot fail
      * after the writes were executed.
      */
-    public void adoptWrites(int shard) {
+    public void holdReplyForShardWrites(int shard) {
         walPositions.adoptShardPosition(shard);
         walPositions.observe(shard);
     }
 
-    /** As {@link #lastWrite}, and requests a sync of the log under every fsync policy. */
-    public long syncLastWrite() {
+    /** As {@link #lastWritePosition}, and requests a sync of the log under every fsync policy. */
+    public long requestSyncOfLastWrite() {
         var _ = walPositions.sync();
         return walPositions.lastWrite();
     }
 
     /** Holds the results of this batch until the last write is synced, under every fsync policy. */
-    public void awaitLastWrite() {
+    public void holdRepliesUntilLastWriteSynced() {
         walPositions.awaitLast();
     }
 

@@ -43,12 +43,12 @@ public final class ShardBatchWriter {
      * @return whether the operations were executed
      */
     public boolean writeAll(OperationBatch operations, int condition) {
-        node.ensureServing();
-        access.ensureLogSpace();
-        access.ensureServed(operations.shards());
+        node.requireWritableRole();
+        access.requireLogSpace();
+        access.requireShardsServed(operations.shards());
         prepareOperations(operations);
         // In an idempotency session, use a copy whose operations carry the session ID and request number.
-        OperationBatch batch = idempotencyStamper.stamped(operations);
+        OperationBatch batch = idempotencyStamper.stampIfInSession(operations);
         idempotencyStamper.admit(admission, operations, batch, condition, access);
         long shards = batch.shards();
         access.begin(shards);
@@ -57,7 +57,7 @@ public final class ShardBatchWriter {
             if (idempotencyStamper.wasSkipped(batch, access)) {
                 return false;
             }
-            if (idempotencyStamper.isDuplicate(batch)) {
+            if (idempotencyStamper.checkBatchAndDetectDuplicate(batch)) {
                 // An earlier attempt has executed the batch. The reply must still wait until that write is durable.
                 access.walPositions.adoptShardPosition(Long.numberOfTrailingZeros(shards));
                 return true;
@@ -79,7 +79,7 @@ public final class ShardBatchWriter {
 
     /** @throws SynapException TOO_MANY_SESSIONS if one of these locked shards would refuse the session of the request */
     public void admitSession(long shards) {
-        idempotencyStamper.admitSession(shards, access);
+        idempotencyStamper.checkSessionCapacity(shards, access);
     }
 
     /** Prepares the operations, and checks that memory and disk have space for them. */
@@ -90,7 +90,7 @@ public final class ShardBatchWriter {
 
     /** Admits operations that create a room and fill it. A shard cannot calculate their growth, because the room does not exist yet. */
     public void admit(OperationBatch batch, long growthBytes) {
-        admission.admitBytes(growthBytes, batch.bytes(), access);
+        admission.admitMessagingGrowth(growthBytes, batch.bytes(), access);
     }
 
     /**
@@ -108,13 +108,14 @@ public final class ShardBatchWriter {
      *     permissions
      */
     public void applyLocked(OperationBatch batch, @Nullable StreamRoom replacedRoom) {
-        idempotencyStamper.ensureNoSession();
+        idempotencyStamper.assertNoSession();
         prepareOperations(batch);
-        admission.admitOnDisk(batch);
+        admission.requireDiskSpaceIfStoring(batch);
         access.transaction().locks.acquireMore(batch.shards());
         ensureValuesFit(batch);
         if (replacedRoom != null) {
-            access.rooms().remove(List.of(replacedRoom), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+            access.rooms()
+                    .removeRoomsAndGroups(List.of(replacedRoom), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
         }
         access.rooms().removeConflictingRooms(batch);
         applyAll(batch, /* isMemoryStable= */ false);
@@ -144,17 +145,17 @@ public final class ShardBatchWriter {
      *     copied
      */
     void applyAll(OperationBatch batch, boolean isMemoryStable) {
-        node.ensureServing();
-        access.ensureServed(batch.shards());
+        node.requireWritableRole();
+        access.requireShardsServed(batch.shards());
         if (access.transaction.dryRun != null) {
             // A dry run only checks limits, so it aborts the command before any change.
-            throw access.transaction.dryRun.stop();
+            throw access.transaction.dryRun.abortException();
         }
         for (int i = 0; i < batch.count(); i++) {
             access.transaction.ensureUndeliveredNotRemoved(batch.operation(i));
         }
         access.markChanged();
-        access.transaction().ensureRecordCapacity(batch.count(), batch.bytes());
+        access.transaction().requireRecordCapacity(batch.count(), batch.bytes());
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
@@ -162,14 +163,14 @@ public final class ShardBatchWriter {
                         node.shardOf(operation), operation, OperationResultSink.NONE, isMemoryStable);
             }
         } catch (Throwable e) {
-            throw node.fault(e);
+            throw node.failStop(e);
         }
     }
 
     /** Removes all keys as one operation; returns how many there were. */
     public long flushAll(long flushOperation) {
-        access.ensureServing();
-        idempotencyStamper.ensureNoSession();
+        access.requireCanLogWrite();
+        idempotencyStamper.assertNoSession();
         access.prepareOperation(flushOperation);
         long shards = lockServed();
         try {
@@ -186,7 +187,7 @@ public final class ShardBatchWriter {
      */
     void runWithAllShardsLocked(Runnable change, long operation) {
         // The bit mask -1 selects all shards.
-        access.lockAny(-1L);
+        access.beginWithoutOwnershipCheck(-1L);
         try {
             change.run();
             if (operation != 0) {
@@ -200,7 +201,7 @@ public final class ShardBatchWriter {
 
     /** Applies an operation without a key to a set of shards, all of which are locked; returns the sum of the outcomes. */
     long applyToAll(long operation, long shards) {
-        node.ensureServing();
+        node.requireWritableRole();
         long sum = 0;
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             OperationOutcome outcome = access.applyInTransaction(
@@ -220,7 +221,7 @@ public final class ShardBatchWriter {
      */
     public long lockServed() {
         long shards = node.groups().servedShards();
-        access.lockAny(shards);
+        access.beginWithoutOwnershipCheck(shards);
         if (shards == node.groups().servedShards() && !node.groups().isAnySuspended()) {
             return shards;
         }

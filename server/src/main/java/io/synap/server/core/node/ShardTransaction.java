@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardTransaction {
     /** The set of all shards. */
-    public static final long ANY_SHARD = -1;
+    public static final long ALL_SHARDS = -1;
 
     /** A command on up to this many keys holds all their shards at once. One on more keys may yield to other clients instead. */
     public static final int ATOMIC_KEYS_MAX = 1024;
@@ -132,7 +132,7 @@ public final class ShardTransaction {
     final Set<Bytes> roomsWithRefusedRead = new HashSet<>();
 
     /** Whether an earlier command of this transaction has written. */
-    private boolean followsWrite;
+    private boolean hasEarlierCommandWritten;
 
     /** Whether the current command has published beyond a queue's capacity; reset by {@link #beginCommand}. */
     private boolean hasQueueOvershoot;
@@ -140,7 +140,7 @@ public final class ShardTransaction {
     /** The number of commands that were admitted above the {@link TransactionSizeLimit}. */
     private int commandsAboveLimit;
 
-    /** Whether a long script may pause this transaction, see {@link #allowSuspension}. */
+    /** Whether a long script may pause this transaction, see {@link #setSuspensionAllowed}. */
     private boolean allowsSuspension;
 
     /** Stores a paused script's reply in its idempotency session and commits; null unless such a script was paused. */
@@ -149,8 +149,8 @@ public final class ShardTransaction {
 
     private boolean hasExternalEffects;
     // The start of the caller's native memory whose operations are logged without a copy, see {@link #borrow}.
-    private long borrowedStart;
-    private long borrowedEnd;
+    private long zeroCopyStart;
+    private long zeroCopyEnd;
 
     /** The first chunk of a bump allocator that holds copies of the applied operations until the commit. */
     private final NativeBuffer firstChunk = new NativeBuffer(FIRST_CHUNK_BYTES);
@@ -171,7 +171,7 @@ public final class ShardTransaction {
      *     store data that an earlier command has removed
      * @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if the command may not write
      */
-    void ensureCapacity(TransactionSizeLimit limit, boolean addsData) {
+    void admitWriteCommand(TransactionSizeLimit limit, boolean addsData) {
         if (refusesWrites && writeBlockingError != null) {
             throw writeBlockingError;
         }
@@ -187,7 +187,7 @@ public final class ShardTransaction {
     }
 
     /** @throws SynapException LIMIT_REACHED if the record cannot take these operations */
-    void ensureRecordCapacity(int operations, long bytes) {
+    void requireRecordCapacity(int operations, long bytes) {
         if (record.bytes() + bytes + (long) OPERATION_HEADER_BYTES * operations > RECORD_BYTES_MAX
                 || record.count() + operations > RECORD_OPERATIONS_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "the writes exceed the largest record of the log");
@@ -200,13 +200,13 @@ public final class ShardTransaction {
      * @param isMemoryStable whether the operation's memory stays unchanged until the record is appended, so that it
      *     need not be copied
      */
-    void add(Shard shard, long operation, boolean isMemoryStable) {
+    void addToLogRecord(Shard shard, long operation, boolean isMemoryStable) {
         int length = EncodedOperation.length(operation);
-        boolean isBorrowed = operation >= borrowedStart && operation < borrowedEnd;
+        boolean isInZeroCopyRange = operation >= zeroCopyStart && operation < zeroCopyEnd;
         record.add(
                 shard.index(),
                 shard.sequence(),
-                isMemoryStable || isBorrowed ? operation : copyToChunk(operation, length),
+                isMemoryStable || isInZeroCopyRange ? operation : copyToChunk(operation, length),
                 length);
         writtenShards |= 1L << shard.index();
     }
@@ -215,10 +215,10 @@ public final class ShardTransaction {
      * Logs the operations in this memory without a copy, unless the transaction is nested. The memory must stay unchanged until the
      * caller's commit.
      */
-    public void borrow(long address, long bytes) {
+    public void setZeroCopyRange(long address, long bytes) {
         if (depth == 1) {
-            borrowedStart = address;
-            borrowedEnd = address + bytes;
+            zeroCopyStart = address;
+            zeroCopyEnd = address + bytes;
         }
     }
 
@@ -256,7 +256,7 @@ public final class ShardTransaction {
     }
 
     /** The number of operations that the transaction has applied. */
-    public int operations() {
+    public int operationCount() {
         return record.count();
     }
 
@@ -274,14 +274,14 @@ public final class ShardTransaction {
      * Whether the relaxed admission rules apply, which keep a transaction from stopping halfway. They also apply in a
      * dry run.
      */
-    boolean isPastFirstWrite() {
+    boolean usesRelaxedAdmission() {
         return writtenShards != 0 || dryRun != null;
     }
 
     /**
      * Returns by how many the transaction may exceed the room and group count limits, so that it does not stop halfway.
      */
-    public int overshoot() {
+    public int allowedCountOvershoot() {
         return hasWritten() ? OVERSHOOT_MAX : 0;
     }
 
@@ -302,7 +302,7 @@ public final class ShardTransaction {
 
     /** Begins a command of a client's transaction or script. */
     public void beginCommand() {
-        followsWrite = hasWritten();
+        hasEarlierCommandWritten = hasWritten();
         hasQueueOvershoot = false;
     }
 
@@ -310,8 +310,8 @@ public final class ShardTransaction {
      * Whether an earlier command has written. The current command may then overshoot size limits and queue capacity,
      * because a refusal would lose any data that the earlier command has removed.
      */
-    public boolean followsWrite() {
-        return followsWrite;
+    public boolean hasEarlierCommandWritten() {
+        return hasEarlierCommandWritten;
     }
 
     public void noteQueueOvershoot() {
@@ -327,7 +327,7 @@ public final class ShardTransaction {
      * Sets whether a script may pause this transaction. That is allowed if the script is the only command of an {@link
      * IdempotentRequestExecutor} request.
      */
-    public void allowSuspension(boolean allows) {
+    public void setSuspensionAllowed(boolean allows) {
         allowsSuspension = allows;
     }
 
@@ -341,26 +341,26 @@ public final class ShardTransaction {
      * @param reply the reply to store for retries; if it is empty, they get RESULT_FORGOTTEN
      */
     public void completeSuspended(byte[] reply) {
-        restrictTo(ANY_SHARD);
+        restrictTo(ALL_SHARDS);
         Objects.requireNonNull(onSuspendedScriptEnd).accept(reply);
     }
 
     /**
-     * Records an error of the current step. If it {@link #stopsWrites}, the writes of later steps fail with it too. The
+     * Records an error of the current step. If it {@link #blocksLaterWrites}, the writes of later steps fail with it too. The
      * current step may still write, so a script that catches the error can restore data that it has removed.
      *
      * @param isReceive whether the command was a queue receive or consumer group read. Its capacity refusal only
      *     forbids removing messages and events, because a later acknowledgement may free the capacity
      */
     public void noteError(SynapException error, boolean isReceive) {
-        if (stopsWrites(error, isReceive)) {
+        if (blocksLaterWrites(error, isReceive)) {
             // Keep only the first error. A removal that failed because of an earlier refused receive does not block
             // other writes.
             if (continuesAfterErrors && writeBlockingError == null && !error.equals(refusedReceive)) {
-                writeBlockingError = copyOf(error);
+                writeBlockingError = asPlainException(error);
             }
         } else if (depth > 0 && dryRun == null && error.code().isCapacityRefusal()) {
-            refusedReceive = copyOf(error);
+            refusedReceive = asPlainException(error);
         }
     }
 
@@ -369,7 +369,7 @@ public final class ShardTransaction {
      * same error.
      */
     public void noteFailedScriptRead(SynapException error) {
-        failedScriptRead = copyOf(error);
+        failedScriptRead = asPlainException(error);
         writeBlockingError = writeBlockingError == null ? failedScriptRead : writeBlockingError;
     }
 
@@ -388,7 +388,7 @@ public final class ShardTransaction {
         if (dryRun != null) {
             dryRun.noteDeniedRoom();
         } else if (continuesAfterErrors && writeBlockingError == null) {
-            writeBlockingError = copyOf(error);
+            writeBlockingError = asPlainException(error);
         }
     }
 
@@ -427,7 +427,7 @@ public final class ShardTransaction {
             // recorded then, so create it here.
             if (refusedReceive == null
                     && roomsWithRefusedRead.contains(Bytes.of(RawMemory.toArray(
-                            EncodedOperation.key(operation), EncodedOperation.keyLength(operation))))) {
+                            EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation))))) {
                 refusedReceive = new SynapException(ErrorCode.LIMIT_REACHED, UNDELIVERED_EVENTS_MESSAGE);
             }
             if (refusedReceive != null) {
@@ -440,7 +440,7 @@ public final class ShardTransaction {
      * Copies an error as a plain SynapException, because rethrowing some subclasses would make the caller retry the
      * transaction.
      */
-    private static SynapException copyOf(SynapException error) {
+    private static SynapException asPlainException(SynapException error) {
         return new SynapException(error.code(), String.valueOf(error.getMessage()));
     }
 
@@ -449,7 +449,7 @@ public final class ShardTransaction {
      * or return. That holds for restrictions that Redis does not have, for failed reads of stream events from disk, and
      * for capacity errors of commands other than receives.
      */
-    public static boolean stopsWrites(SynapException error, boolean isReceive) {
+    public static boolean blocksLaterWrites(SynapException error, boolean isReceive) {
         return error instanceof RestrictionException
                 || error.code() == ErrorCode.HISTORY_UNAVAILABLE
                 || error.code() == ErrorCode.HISTORY_UNREADABLE
@@ -462,7 +462,7 @@ public final class ShardTransaction {
     }
 
     /** Notes an effect outside the shards, for example on a connection. */
-    public void markEffect() {
+    public void markExternalEffect() {
         hasExternalEffects = true;
     }
 
@@ -488,7 +488,7 @@ public final class ShardTransaction {
     }
 
     /** Releases the locks and the memory. */
-    void end() {
+    void releaseAndReset() {
         locks.release();
         writtenShards = 0;
         overcommitBytes = 0;
@@ -502,11 +502,11 @@ public final class ShardTransaction {
         refusedReceive = null;
         refusesWrites = false;
         roomsWithRefusedRead.clear();
-        followsWrite = false;
+        hasEarlierCommandWritten = false;
         commandsAboveLimit = 0;
         allowsSuspension = false;
         onSuspendedScriptEnd = null;
-        borrowedEnd = 0;
+        zeroCopyEnd = 0;
         hasExternalEffects = false;
         chunkPosition = firstChunk.address();
         chunkEnd = chunkPosition + FIRST_CHUNK_BYTES;

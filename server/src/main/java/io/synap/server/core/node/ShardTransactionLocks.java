@@ -21,7 +21,7 @@ final class ShardTransactionLocks {
     private final DataNode node;
     private final ShardLock expansionToken;
     /** The shards that the transaction may use, see {@link ShardTransaction#restrictTo}. */
-    long allowedShards = ShardTransaction.ANY_SHARD;
+    long allowedShards = ShardTransaction.ALL_SHARDS;
 
     private long held;
     private int mode = ShardLock.BRIEF;
@@ -146,11 +146,11 @@ final class ShardTransactionLocks {
             expansionToken.unlock();
         }
         held = 0;
-        allowedShards = ShardTransaction.ANY_SHARD;
+        allowedShards = ShardTransaction.ALL_SHARDS;
         mode = ShardLock.BRIEF;
     }
 
     private ShardLock shardLock(int index) {
-        return node.shard(index).locking();
+        return node.shard(index).shardLock();
     }
 }

@@ -62,7 +62,7 @@ public final class SystemRecordService implements AutoCloseable {
 
     /**
      * The changed records whose listeners have not finished. A name is removed only afterwards, see
-     * {@link #areListenersCurrent}.
+     * {@link #haveListenersCaughtUp}.
      */
     private final Queue<String> changedNames = new ConcurrentLinkedQueue<>();
     /** The thread of the executor while it waits for an fsync, so that other fsyncs do not wake it. */
@@ -122,12 +122,12 @@ public final class SystemRecordService implements AutoCloseable {
         if (value.length() > VALUE_BYTES_MAX) {
             throw new SynapException(ErrorCode.VALUE_TOO_LARGE, "a record has at most " + VALUE_BYTES_MAX + " bytes");
         }
-        return write(new SystemRecordOperation.Put(encodeName(name), value, expectedVersion));
+        return submitWrite(new SystemRecordOperation.Put(encodeName(name), value, expectedVersion));
     }
 
     /** Removes a record, if it exists; otherwise as {@link #put}. */
     public CompletionStage<Long> remove(String name, long expectedVersion) {
-        return write(new SystemRecordOperation.Remove(encodeName(name), expectedVersion));
+        return submitWrite(new SystemRecordOperation.Remove(encodeName(name), expectedVersion));
     }
 
     private static Bytes encodeName(String name) {
@@ -147,7 +147,7 @@ public final class SystemRecordService implements AutoCloseable {
         listeners.add(listener);
     }
 
-    private CompletionStage<Long> write(SystemRecordOperation change) {
+    private CompletionStage<Long> submitWrite(SystemRecordOperation change) {
         CompletableFuture<Long> result = new CompletableFuture<>();
         if (pendingWrites.incrementAndGet() > PENDING_MAX) {
             pendingWrites.decrementAndGet();
@@ -157,7 +157,7 @@ public final class SystemRecordService implements AutoCloseable {
             executor.execute(() -> {
                 pendingWrites.decrementAndGet();
                 try {
-                    result.complete(execute(change));
+                    result.complete(writeAndAwaitSync(change));
                 } catch (Exception e) { // The caller receives the exception through the future.
                     result.completeExceptionally(e);
                 }
@@ -168,12 +168,12 @@ public final class SystemRecordService implements AutoCloseable {
         return result;
     }
 
-    private long execute(SystemRecordOperation change) throws InterruptedException {
-        ShardAccessor accessor = access();
+    private long writeAndAwaitSync(SystemRecordOperation change) throws InterruptedException {
+        ShardAccessor accessor = getOrCreateAccessor();
         encodeBuffer.clear();
         encodeBuffer.add(change);
-        accessor.tick();
-        ensureSize(change);
+        accessor.refreshClockAndBudget();
+        checkTotalSizeLimit(change);
         accessor.awaitLogSpace(encodeBuffer.bytes() + OVERHEAD_BYTES);
         OperationOutcome outcome = accessor.write(encodeBuffer.operation(0), ShardAccessor.noSink());
         ErrorCode rejection = outcome.rejection();
@@ -189,10 +189,10 @@ public final class SystemRecordService implements AutoCloseable {
         return version;
     }
 
-    private ShardAccessor access() {
+    private ShardAccessor getOrCreateAccessor() {
         ShardAccessor accessor = access;
         if (accessor == null) {
-            accessor = node.newAccess();
+            accessor = node.newAccessor();
             access = accessor;
             node.onSynced(_ -> LockSupport.unpark(threadAwaitingSync));
         }
@@ -203,7 +203,7 @@ public final class SystemRecordService implements AutoCloseable {
      * Enforces the total size limit on added records. Existing records can always be replaced, so that an account can
      * be disabled even at the limit.
      */
-    private void ensureSize(SystemRecordOperation change) {
+    private void checkTotalSizeLimit(SystemRecordOperation change) {
         if (change instanceof SystemRecordOperation.Put put && find(put.name().toArray()) == null) {
             long used = 0;
             for (int index = 0; index < HashSlots.SHARDS; index++) {
@@ -219,10 +219,10 @@ public final class SystemRecordService implements AutoCloseable {
     private void awaitSync(long position) {
         threadAwaitingSync = Thread.currentThread();
         try {
-            while (position > node.synced()) {
-                node.ensureServing();
+            while (position > node.syncedPosition()) {
+                node.requireWritableRole();
                 // During shutdown a member has already left its cluster, so the write would never be committed.
-                if (executor.isShutdown() && node.leadership() != null) {
+                if (executor.isShutdown() && node.leaderTracker() != null) {
                     throw new SynapException(ErrorCode.SHUTTING_DOWN);
                 }
                 LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
@@ -246,7 +246,7 @@ public final class SystemRecordService implements AutoCloseable {
     }
 
     /** Whether the listeners have processed all changes so far, such as a revoked key. */
-    public boolean areListenersCurrent() {
+    public boolean haveListenersCaughtUp() {
         return changedNames.isEmpty();
     }
 

@@ -54,22 +54,22 @@ public final class TransactionAdmission {
      * Checks that the node is serving and has enough memory and disk space. Outside a shard transaction, it may evict
      * keys and seal events to free memory.
      *
-     * @throws SynapException OUT_OF_MEMORY, DISK_FULL, LIMIT_REACHED, or as {@link ShardAccessor#ensureServing}
+     * @throws SynapException OUT_OF_MEMORY, DISK_FULL, LIMIT_REACHED, or as {@link ShardAccessor#requireCanLogWrite}
      */
     public void check(ShardAccessor access) {
         if (!hasWrites) {
             return;
         }
-        access.ensureServing();
+        access.requireCanLogWrite();
         access.transactionLimit().check(earlierWriteBytes, "the writes of the transaction");
         if (needsDisk) {
-            access.ensureDiskSpace();
+            access.requireDiskSpace();
         }
         if (hasScript) {
             access.admitScript(false);
         }
         if (messageBytes > 0) {
-            access.admit(messageBytes);
+            access.admitMessagingGrowth(messageBytes);
         }
         if (keyBytes > 0) {
             access.admitEntry(keyBytes + messageBytes, 0, 0);
@@ -79,13 +79,13 @@ public final class TransactionAdmission {
     /**
      * Prepares the shard transaction of the accessor, after {@link #check} and before the first command.
      *
-     * @throws ShardBusyException as {@link RoomKeyspaceAdapter#lockExclusiveGroups}
+     * @throws ShardBusyException as {@link RoomKeyspaceAdapter#lockExclusiveGroupShards}
      */
     public void prepare(ShardAccessor access) {
         if (!hasWrites) {
             return;
         }
-        access.rooms().lockExclusiveGroups();
+        access.rooms().lockExclusiveGroupShards();
         if (hasScript || keyBytes + messageBytes > 0) {
             access.transaction().markAdmitted();
         }

@@ -85,7 +85,7 @@ public final class TransactionDryRun implements AutoCloseable {
     private int commandIndex;
 
     /** Whether an earlier command of the transaction may write or publish. */
-    private boolean followsChange;
+    private boolean followsWriteOrPublish;
 
     /**
      * Whether any name may have been changed: by a script, by a write without names such as FLUSHDB, or because too
@@ -97,7 +97,7 @@ public final class TransactionDryRun implements AutoCloseable {
     private boolean isRoomDenied;
 
     /**
-     * Begins the dry run. For each command in order, call {@link #recordName}, optionally {@link #check}, and
+     * Begins the dry run. For each command in order, call {@link #recordName}, optionally {@link #dryRunCommand}, and
      * {@link #endCommand}.
      */
     public TransactionDryRun(ShardAccessor access) {
@@ -106,7 +106,7 @@ public final class TransactionDryRun implements AutoCloseable {
     }
 
     /** Whether the command may write or publish, so that a refusal after it would come too late. */
-    public static boolean hasEffects(CommandSpec command) {
+    public static boolean mayWriteOrPublish(CommandSpec command) {
         return command.mayWrite() || command.family() == CommandFamily.PUBSUB;
     }
 
@@ -114,7 +114,7 @@ public final class TransactionDryRun implements AutoCloseable {
      * Whether the command's handler has no side effect before its first operation. A topic handler, for example,
      * advances its partitioner.
      */
-    public static boolean canCheck(CommandSpec command) {
+    public static boolean supportsDryRun(CommandSpec command) {
         return switch (command.family()) {
             case SCRIPT, TOPIC, PRESENCE, LOGS, CONNECTION, SERVER -> false;
             case PUBSUB -> LIMIT_PRONE_COMMANDS.contains(command.redisName());
@@ -123,15 +123,15 @@ public final class TransactionDryRun implements AutoCloseable {
     }
 
     private static boolean hasNames(CommandSpec command) {
-        return command.keys().hasKeys() || !command.names().isEmpty();
+        return command.keys().hasKeys() || !command.resourceArguments().isEmpty();
     }
 
     /**
      * Whether a command with arguments of this size needs a dry run. Small key commands do not, so they have no extra
      * cost.
      */
-    public static boolean needsCheck(ShardAccessor access, CommandSpec command, long bytes) {
-        if (!canCheck(command)) {
+    public static boolean needsDryRun(ShardAccessor access, CommandSpec command, long bytes) {
+        if (!supportsDryRun(command)) {
             return false;
         }
         boolean isLarge = bytes
@@ -146,15 +146,15 @@ public final class TransactionDryRun implements AutoCloseable {
                 || addsMessages
                 || LIMIT_PRONE_COMMANDS.contains(command.redisName())
                 || (readsEvents && access.history().isUsed())
-                || !access.mayUseLevel(COLLECTIONS_LEVEL);
+                || !access.mayUseFeatureLevel(COLLECTIONS_LEVEL);
     }
 
     /** Whether a command also needs a check if one of its keys is a room, because the client may not change every room. */
-    public static boolean needsCheckOnRoom(CommandSpec command, EffectivePermissions permissions) {
+    public static boolean needsDryRunIfKeyIsRoom(CommandSpec command, EffectivePermissions permissions) {
         return !permissions.allowsAll(PermissionDomain.STREAM, Permission.CONFIGURE)
                 && command.domain() == PermissionDomain.KV
                 && command.writes()
-                && canCheck(command);
+                && supportsDryRun(command);
     }
 
     /** Records that the current command lacks a permission on a room. */
@@ -196,7 +196,7 @@ public final class TransactionDryRun implements AutoCloseable {
      * @return whether the real execution will write the same reply
      * @throws SynapException if the whole transaction is refused, or must be retried
      */
-    public boolean check(CommandSpec command, Runnable handler) {
+    public boolean dryRunCommand(CommandSpec command, Runnable handler) {
         long savedOvercommitBytes = access.transaction.overcommitBytes;
         try {
             handler.run();
@@ -205,7 +205,7 @@ public final class TransactionDryRun implements AutoCloseable {
             // A busy shard restarts the whole transaction. A refusal aborts it only if an earlier command may have
             // changed data; otherwise the real execution returns the refusal as this command's reply and blocks later
             // writes.
-            if (e instanceof ShardBusyException || (followsChange && refusesTransaction(command, e))) {
+            if (e instanceof ShardBusyException || (followsWriteOrPublish && abortsTransaction(command, e))) {
                 throw e;
             }
             return false;
@@ -213,7 +213,7 @@ public final class TransactionDryRun implements AutoCloseable {
             // Undo the handler's side effects on the accessor: admitted memory and pending notification state.
             access.transaction.overcommitBytes = savedOvercommitBytes;
             access.transaction.notifications.beginCommand();
-            access.event(null);
+            access.setNextEventType(null);
         }
     }
 
@@ -221,7 +221,7 @@ public final class TransactionDryRun implements AutoCloseable {
      * Whether this error aborts the whole transaction. The listed limit errors always do. The others depend on the
      * state, so they count only for an independent command.
      */
-    private boolean refusesTransaction(CommandSpec command, SynapException error) {
+    private boolean abortsTransaction(CommandSpec command, SynapException error) {
         return switch (error.code()) {
             case QUEUE_FULL,
                     KEY_TOO_LARGE,
@@ -232,7 +232,9 @@ public final class TransactionDryRun implements AutoCloseable {
                     HISTORY_UNAVAILABLE,
                     HISTORY_UNREADABLE -> true;
             case REPLY_TOO_LARGE -> !isDependent;
-            default -> !isDependent && (isRoomDenied || ShardTransaction.stopsWrites(error, command.receives()));
+            default ->
+                !isDependent
+                        && (isRoomDenied || ShardTransaction.blocksLaterWrites(error, command.isBlockingConsume()));
         };
     }
 
@@ -240,7 +242,7 @@ public final class TransactionDryRun implements AutoCloseable {
     public void endCommand(CommandSpec command) {
         commandIndex++;
         isRoomDenied = false;
-        followsChange |= hasEffects(command);
+        followsWriteOrPublish |= mayWriteOrPublish(command);
         mayHaveChangedAll |= command.isScriptThatMayWrite() || (command.writes() && !hasNames(command));
         isDependent = mayHaveChangedAll;
     }
@@ -255,9 +257,9 @@ public final class TransactionDryRun implements AutoCloseable {
 
     /**
      * Returns the exception to throw instead of applying an operation: the limit error that the engine would give,
-     * otherwise {@link #stop()}.
+     * otherwise {@link #abortException()}.
      */
-    SynapException stop(Shard shard, long operation) {
+    SynapException abortException(Shard shard, long operation) {
         StorageEngine engine = access.node.engine();
         byte type = EncodedOperation.type(operation);
         if (OperationType.isKeyOperation(type)
@@ -265,7 +267,7 @@ public final class TransactionDryRun implements AutoCloseable {
             return new SynapException(ErrorCode.VALUE_TOO_LARGE);
         }
         Queue queue = type == OperationType.QUEUE_PUBLISH || (type == OperationType.QUEUE_REDRIVE && !isDependent)
-                ? shard.queues().find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))
+                ? shard.queues().find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation))
                 : null;
         // A dependent publish may overshoot the queue capacity, unless the queue is already over capacity.
         ErrorCode rejection = queue == null || (isDependent && !queue.exceedsBounds())
@@ -277,11 +279,11 @@ public final class TransactionDryRun implements AutoCloseable {
             return new SynapException(
                     rejection, "the messages are larger than all that the queue may hold (max_depth, max_bytes)");
         }
-        return rejection == null ? stop() : new SynapException(rejection);
+        return rejection == null ? abortException() : new SynapException(rejection);
     }
 
-    /** Returns the exception that aborts a handler that has passed all its checks. {@link #check} ignores it. */
-    SynapException stop() {
+    /** Returns the exception that aborts a handler that has passed all its checks. {@link #dryRunCommand} ignores it. */
+    SynapException abortException() {
         return new SynapException(ErrorCode.INTERNAL, "a dry run applies no operation");
     }
 
@@ -295,7 +297,8 @@ public final class TransactionDryRun implements AutoCloseable {
         if ((type != OperationType.APPEND && type != OperationType.SET_RANGE) || length == 0) {
             return false;
         }
-        long entry = shard.peek(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), access.now());
+        long entry =
+                shard.peek(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation), access.now());
         long currentLength = entry != 0 && KeyValueEntry.isString(entry) ? KeyValueEntry.valueLength(entry) : 0;
         int limit = access.node.engine().valueBytesMax();
         return type == OperationType.APPEND

@@ -112,7 +112,7 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
             if (dirty) {
                 break;
             }
-            access.select(entry.getKey().database);
+            access.selectDatabase(entry.getKey().database);
             byte[] name = entry.getKey().bytes.toArray();
             long key = access.scratch(name.length);
             RawMemory.copy(name, 0, key, name.length);
@@ -120,7 +120,7 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
             dirty = !before.equals(
                     state(access.shard(before.shard), key, name.length, before.canReadRoom, access.now()));
         }
-        access.select(selected);
+        access.selectDatabase(selected);
         return dirty;
     }
 

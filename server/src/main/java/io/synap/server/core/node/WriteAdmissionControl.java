@@ -65,7 +65,7 @@ final class WriteAdmissionControl {
      */
     private static final long AMPLE_FREE_BYTES = 256L << 20;
 
-    private static final long READ_INTERVAL_NANOS = 1_000_000;
+    private static final long REFRESH_INTERVAL_NANOS = 1_000_000;
 
     /**
      * The audit log may use a quarter of the reserve, the headroom above {@code memory.max} for internal writes. Any
@@ -93,7 +93,7 @@ final class WriteAdmissionControl {
 
     private long refreshedNanos;
 
-    /** The bytes overcommitted since {@link #evictOvercommitted}. */
+    /** The bytes overcommitted since {@link #reclaimOvercommitted}. */
     private long overcommittedBytes;
 
     /**
@@ -116,11 +116,11 @@ final class WriteAdmissionControl {
      * Starts a batch. Reads the memory usage again if memory is tight, the limit has changed, the disk is short of
      * space, or the last reading is too old.
      */
-    void tick() {
+    void refreshFreeBytesIfDue() {
         if (Math.min(freeBytes, messagingFreeBytes) < AMPLE_FREE_BYTES
                 || maxBytesAtRefresh != budget.maxBytes()
                 || logCapacity() != LogCapacity.ENOUGH
-                || (maxBytesAtRefresh != 0 && System.nanoTime() - refreshedNanos > READ_INTERVAL_NANOS)) {
+                || (maxBytesAtRefresh != 0 && System.nanoTime() - refreshedNanos > REFRESH_INTERVAL_NANOS)) {
             refreshFreeBytes();
         }
     }
@@ -141,10 +141,10 @@ final class WriteAdmissionControl {
      * stop halfway.
      */
     private LogCapacity logCapacity() {
-        return log == null || hadDiskSpace() ? LogCapacity.ENOUGH : log.capacity();
+        return log == null || hadDiskSpaceAtFirstWrite() ? LogCapacity.ENOUGH : log.capacity();
     }
 
-    private boolean hadDiskSpace() {
+    private boolean hadDiskSpaceAtFirstWrite() {
         return transaction != null && transaction.hadDiskSpace;
     }
 
@@ -153,7 +153,7 @@ final class WriteAdmissionControl {
     }
 
     /** @throws SynapException DISK_FULL unless the disk has space for more than removals */
-    void ensureDiskSpace() {
+    void requireDiskSpace() {
         if (!hasDiskSpace()) {
             throw LimitHitCounter.DISK.recordRefusal(new SynapException(ErrorCode.DISK_FULL));
         }
@@ -176,10 +176,10 @@ final class WriteAdmissionControl {
      *
      * @throws SynapException DISK_FULL
      */
-    void admitOnDisk(OperationBatch batch) {
+    void requireDiskSpaceIfStoring(OperationBatch batch) {
         for (int i = 0; logCapacity() != LogCapacity.ENOUGH && i < batch.count(); i++) {
             if (estimateBytes(batch.operation(i)) != 0) {
-                ensureDiskSpace();
+                requireDiskSpace();
             }
         }
     }
@@ -194,20 +194,21 @@ final class WriteAdmissionControl {
         if (!isKeyWrite) {
             // Tiered storage can delay or refuse an append while sealing (moving old stream events to disk) lags
             // behind.
-            node.history().admit(operation, access);
+            node.history().admitAppend(operation, access);
         }
         // Internal rooms and queues have their own budget. It may grant an overdraft: bytes by which this write may
         // exceed the memory limits.
-        long overdraft = !isKeyWrite && ExtensionMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
-                ? budget.extensions().admit(operation, node, evictor, access)
-                : 0;
+        long overdraft =
+                !isKeyWrite && ExtensionMemoryBudget.appliesTo(operation) && logCapacity() == LogCapacity.ENOUGH
+                        ? budget.extensions().admitAndGetOverdraft(operation, node, evictor, access)
+                        : 0;
         if (!fits(neededBytes, isKeyWrite)) {
             neededBytes = Math.max(0, exactGrowth(operation, access));
             freeMemoryOrRefuse(
                     neededBytes,
                     usesAuditReserve ? budget.extensions().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
                     isKeyWrite,
-                    isKeyWrite ? EncodedOperation.key(operation) : 0,
+                    isKeyWrite ? EncodedOperation.keyAddress(operation) : 0,
                     EncodedOperation.keyLength(operation),
                     access);
         }
@@ -225,7 +226,7 @@ final class WriteAdmissionControl {
         for (int i = 0; i < batch.count(); i++) {
             neededBytes += estimateBytes(batch.operation(i));
             isKeyWrite &= isKeyOperation(batch.operation(i));
-            node.history().admit(batch.operation(i), access);
+            node.history().admitAppend(batch.operation(i), access);
         }
         if (neededBytes == 0) {
             admitRemoval();
@@ -260,7 +261,7 @@ final class WriteAdmissionControl {
      * elsewhere.
      */
     void admitScript() {
-        ensureDiskSpace();
+        requireDiskSpace();
         if (fits(1, /* isKeyWrite= */ false)) {
             return;
         }
@@ -284,7 +285,7 @@ final class WriteAdmissionControl {
      * @param bytes the memory growth
      * @param logBytes the size of the write in the log
      */
-    void admitBytes(long bytes, long logBytes, ShardAccessor access) {
+    void admitMessagingGrowth(long bytes, long logBytes, ShardAccessor access) {
         if (!fits(bytes, /* isKeyWrite= */ false)) {
             freeMemoryOrRefuse(
                     bytes,
@@ -301,12 +302,12 @@ final class WriteAdmissionControl {
      * Returns whether a consumer group's read or claim may run in its locked shard. Under memory pressure it may lower
      * the operation's event count, see {@link GroupMemoryPressure}.
      */
-    boolean admitsDelivery(Shard shard, long operation) {
+    boolean tryAdmitOrThrottleDelivery(Shard shard, long operation) {
         // The value 0 means that there is no memory pressure, so the read is not throttled.
         long throttlingPeriod = fits(1, /* isKeyWrite= */ false) && !budget.groupPressure.isActive()
                 ? 0
                 : budget.groupPressure.update(node);
-        return throttlingPeriod == 0 || shard.streams().throttle(operation, throttlingPeriod);
+        return throttlingPeriod == 0 || shard.streams().throttleAndAdmit(operation, throttlingPeriod);
     }
 
     /**
@@ -322,7 +323,7 @@ final class WriteAdmissionControl {
     }
 
     void endBatch(ShardAccessor access) {
-        evictOvercommitted(access);
+        reclaimOvercommitted(access);
         if (budget.groupPressure.isActive()) {
             var _ = budget.groupPressure.update(node);
         }
@@ -333,7 +334,7 @@ final class WriteAdmissionControl {
     }
 
     private void checkDiskAndCharge(long bytes, long logBytes) {
-        if (log != null && !hadDiskSpace() && !log.hasDiskCapacity(logBytes)) {
+        if (log != null && !hadDiskSpaceAtFirstWrite() && !log.hasDiskCapacity(logBytes)) {
             throw LimitHitCounter.DISK.recordRefusal(new SynapException(ErrorCode.DISK_FULL));
         }
         freeBytes -= bytes;
@@ -357,8 +358,8 @@ final class WriteAdmissionControl {
             int sparedLength,
             ShardAccessor access) {
         refreshOrThrowIfDiskFull();
-        if (node.history().canFreeMemory()) {
-            sealFor(neededBytes, overdraft, isKeyWrite, access);
+        if (node.history().canFreeMemoryBySealing()) {
+            sealUntilFits(neededBytes, overdraft, isKeyWrite, access);
         }
         // After an overcommit, raise the cached free memory so that the caller sees the write as fitting.
         if (access.isInTransaction() && tryOvercommit(neededBytes, isKeyWrite, access.transaction)) {
@@ -396,11 +397,12 @@ final class WriteAdmissionControl {
      * Seals events to disk until the operation fits or nothing more can be sealed. Other threads seal and write
      * concurrently, so the free memory is read again after each attempt.
      */
-    private void sealFor(long neededBytes, long overdraft, boolean isKeyWrite, ShardAccessor access) {
+    private void sealUntilFits(long neededBytes, long overdraft, boolean isKeyWrite, ShardAccessor access) {
         boolean hasSealed = true;
         while (hasSealed && !fits(neededBytes, isKeyWrite)) {
             long missingBytes = neededBytes - (isKeyWrite ? freeBytes : Math.min(freeBytes, messagingFreeBytes));
-            hasSealed = node.history().freeMemory(missingBytes, neededBytes > 0 && missingBytes > overdraft, access);
+            hasSealed =
+                    node.history().sealToFreeMemory(missingBytes, neededBytes > 0 && missingBytes > overdraft, access);
             refreshOrThrowIfDiskFull();
         }
     }
@@ -414,7 +416,7 @@ final class WriteAdmissionControl {
 
     /**
      * Lets a transaction use memory that is not free, if it may, and returns whether it does. Nothing is evicted within
-     * a transaction, because its commands rely on the data they have read; {@link #evictOvercommitted} does that later.
+     * a transaction, because its commands rely on the data they have read; {@link #reclaimOvercommitted} does that later.
      * A transaction that has written or was admitted continues, so that it does not stop halfway.
      */
     private boolean tryOvercommit(long neededBytes, boolean isKeyWrite, ShardTransaction transaction) {
@@ -425,7 +427,7 @@ final class WriteAdmissionControl {
                 || neededBytes - freeBytes > node.engine().evictableBytes(budget.effectivePolicy())) {
             // Eviction cannot recover this memory later. Allow it only if the transaction must finish or sealing can
             // recover it, and only within the node-wide overcommit limit.
-            if (!(transaction.isPastFirstWrite() || transaction.isAdmitted || canSealFor(neededBytes))
+            if (!(transaction.usesRelaxedAdmission() || transaction.isAdmitted || canReclaimBySealing(neededBytes))
                     || (neededBytes > 0
                             && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) + neededBytes
                                     > OVERCOMMIT_BYTES_MAX)) {
@@ -442,13 +444,13 @@ final class WriteAdmissionControl {
     }
 
     /** Whether sealing after the transaction frees the memory that it lacks. */
-    private boolean canSealFor(long neededBytes) {
+    private boolean canReclaimBySealing(long neededBytes) {
         return neededBytes - Math.min(freeBytes, messagingFreeBytes) <= OVERCOMMIT_BYTES_MAX
-                && node.history().canFreeMemory();
+                && node.history().canFreeMemoryBySealing();
     }
 
     /** Seals events and evicts keys for what transactions and deliveries have overcommitted. */
-    private void evictOvercommitted(ShardAccessor access) {
+    private void reclaimOvercommitted(ShardAccessor access) {
         if (overcommittedBytes == 0 || access.isInTransaction()) {
             return;
         }
@@ -458,7 +460,7 @@ final class WriteAdmissionControl {
         try {
             if (freeBytes != DISK_FULL_MARKER
                     && node.history()
-                            .freeMemory(-Math.min(freeBytes, messagingFreeBytes), /* mayWait= */ false, access)) {
+                            .sealToFreeMemory(-Math.min(freeBytes, messagingFreeBytes), /* mayWait= */ false, access)) {
                 refreshFreeBytes();
             }
             if (freeBytes < 0 && freeBytes != DISK_FULL_MARKER) {
@@ -485,7 +487,7 @@ final class WriteAdmissionControl {
 
     private long exactGrowth(long operation, ShardAccessor access) {
         Shard shard = node.shardOf(operation);
-        access.acquire(shard);
+        access.lockShard(shard);
         try {
             return shard.growth(operation, access.now());
         } finally {
@@ -510,7 +512,8 @@ final class WriteAdmissionControl {
                     OperationType.ROOM_SET_ID,
                     OperationType.ROOM_SEAL,
                     OperationType.ROOM_RESEAL,
-                    // Consumer group reads add pending entries, but admitsDelivery() checks those separately.
+                    // Consumer group reads add pending entries, but tryAdmitOrThrottleDelivery() checks those
+                    // separately.
                     OperationType.SHARED_DELETE,
                     OperationType.SHARED_CONFIGURE,
                     OperationType.SHARED_SET_POSITION,

@@ -32,7 +32,7 @@ public final class KeyspaceNotificationRecorder {
     private final KeyspaceNotificationQueue notifications;
     private final List<KeyspaceNotification> buffered = new ArrayList<>();
     private final OperationBodyReader bodyReader = new OperationBodyReader();
-    private final ExpiredKeys expiredKeySink = new ExpiredKeys();
+    private final ExpiredKeySink expiredKeySink = new ExpiredKeySink();
     private final OperationOutcome replayOutcome = new OperationOutcome();
     private long bufferedBytes;
     private boolean needsWake;
@@ -61,7 +61,7 @@ public final class KeyspaceNotificationRecorder {
         this.notifications = notifications;
     }
 
-    /** Applies an operation to the shard, and buffers its notifications until {@link #commit}. */
+    /** Applies an operation to the shard, and buffers its notifications until {@link #enqueueBuffered}. */
     public void apply(Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         enabledFlags = notifications.enabledFlags();
         if (enabledFlags == 0) {
@@ -72,22 +72,22 @@ public final class KeyspaceNotificationRecorder {
     }
 
     /**
-     * Applies a record that the primary has logged, and buffers its notifications until {@link #commit}.
+     * Applies a record that the primary has logged, and buffers its notifications until {@link #enqueueBuffered}.
      *
-     * @param advanceSink receives the entries that expiry operations remove
+     * @param expirySink receives the entries that expiry operations remove
      */
-    public void replay(WalRecordBuilder record, IntFunction<Shard> shards, OperationResultSink advanceSink) {
+    public void replay(WalRecordBuilder record, IntFunction<Shard> shards, OperationResultSink expirySink) {
         enabledFlags = notifications.enabledFlags();
         for (int i = 0; i < record.count(); i++) {
             Shard shard = shards.apply(record.shard(i));
             long operation = record.operation(i);
-            OperationResultSink baseSink = isAdvance(operation) ? advanceSink : OperationResultSink.NONE;
+            OperationResultSink baseSink = isActiveExpiry(operation) ? expirySink : OperationResultSink.NONE;
             if (enabledFlags == 0) {
                 shard.replay(record.sequence(i), record.time(), operation, replayOutcome, baseSink);
                 continue;
             }
             capturePriorState(shard, operation, record.time());
-            OperationResultSink sink = isAdvance(operation) ? expiredKeySink.delegateTo(baseSink) : baseSink;
+            OperationResultSink sink = isActiveExpiry(operation) ? expiredKeySink.delegateTo(baseSink) : baseSink;
             shard.replay(record.sequence(i), record.time(), operation, replayOutcome, sink);
             recordEvents(shard, operation, replayOutcome);
         }
@@ -98,7 +98,7 @@ public final class KeyspaceNotificationRecorder {
      *
      * @param position the log position that must be synced before publication, 0 for none
      */
-    public void commit(long position) {
+    public void enqueueBuffered(long position) {
         if (buffered.isEmpty()) {
             return;
         }
@@ -112,13 +112,13 @@ public final class KeyspaceNotificationRecorder {
     }
 
     /** Whether notifications of misses are enabled. */
-    public boolean wantsMisses() {
+    public boolean areMissEventsEnabled() {
         return (notifications.enabledFlags() & KeyspaceEventFlags.KEY_MISS) != 0;
     }
 
     /** Marks that the next operation with RETURN_OLD reads a key for a client, so that an absent key is a miss. */
     public void markReadsOldValue() {
-        readsOldValue = wantsMisses();
+        readsOldValue = areMissEventsEnabled();
     }
 
     /** Clears {@link #markReadsOldValue} of an earlier command, which may have been refused before its operation. */
@@ -126,7 +126,7 @@ public final class KeyspaceNotificationRecorder {
         readsOldValue = false;
     }
 
-    /** Records a miss, unless there is a room with this name; {@link #commit} follows. */
+    /** Records a miss, unless there is a room with this name; {@link #enqueueBuffered} follows. */
     public void onKeyMiss(Shard shard, int inDatabase, long name, int length, long now) {
         database = inDatabase;
         enabledFlags = notifications.enabledFlags();
@@ -154,12 +154,12 @@ public final class KeyspaceNotificationRecorder {
     private void applyAndRecord(
             Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         capturePriorState(shard, operation, now);
-        shard.apply(operation, now, outcome, isAdvance(operation) ? expiredKeySink.delegateTo(sink) : sink);
+        shard.apply(operation, now, outcome, isActiveExpiry(operation) ? expiredKeySink.delegateTo(sink) : sink);
         recordEvents(shard, operation, outcome);
     }
 
     /** Whether the operation deletes expired keys, which it passes to the sink. */
-    private static boolean isAdvance(long operation) {
+    private static boolean isActiveExpiry(long operation) {
         return EncodedOperation.type(operation) == OperationType.ADVANCE;
     }
 
@@ -167,7 +167,7 @@ public final class KeyspaceNotificationRecorder {
     private void capturePriorState(Shard shard, long operation, long now) {
         database = EncodedOperation.database(operation);
         shard.selectDatabase(database);
-        setKey(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        setKey(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         byte type = EncodedOperation.type(operation);
         domain = OperationType.isStreamType(type) ? PermissionDomain.STREAM : PermissionDomain.KV;
         existed = true;
@@ -204,8 +204,8 @@ public final class KeyspaceNotificationRecorder {
         if (groups == null) {
             return 0;
         }
-        long name = bodyReader.of(operation).bytes();
-        SharedConsumerGroup group = groups.find(name, bodyReader.bytesLength());
+        long name = bodyReader.wrap(operation).nextBytesAddress();
+        SharedConsumerGroup group = groups.find(name, bodyReader.lastBytesLength());
         return group == null ? 0 : group.consumerCount();
     }
 
@@ -222,7 +222,7 @@ public final class KeyspaceNotificationRecorder {
             recordRoomEvents(shard, type, operation, outcome);
             return;
         }
-        if (readsOldValue && EncodedOperation.has(operation, OperationFlags.RETURN_OLD)) {
+        if (readsOldValue && EncodedOperation.hasFlag(operation, OperationFlags.RETURN_OLD)) {
             readsOldValue = false;
             if (!existed) {
                 recordMiss(shard);
@@ -235,7 +235,7 @@ public final class KeyspaceNotificationRecorder {
             case OperationType.SET -> recordSet(operation);
             case OperationType.DELETE ->
                 bufferEvent(
-                        EncodedOperation.has(operation, OperationFlags.EVICTED)
+                        EncodedOperation.hasFlag(operation, OperationFlags.EVICTED)
                                 ? KeyspaceEventType.EVICTED
                                 : KeyspaceEventType.DEL);
             case OperationType.EXPIRE -> recordExpire(operation, outcome);
@@ -255,12 +255,12 @@ public final class KeyspaceNotificationRecorder {
     }
 
     private void recordChange(KeyspaceEventType event) {
-        recordKeyCreated();
+        recordIfKeyCreated();
         bufferEvent(event);
     }
 
     /** Records NEW for a created key, preceded by EXPIRED if it replaces an expired key. */
-    private void recordKeyCreated() {
+    private void recordIfKeyCreated() {
         if (wasExpired) {
             bufferEvent(KeyspaceEventType.EXPIRED);
         }
@@ -277,11 +277,11 @@ public final class KeyspaceNotificationRecorder {
             case RENAME_TO, MOVE_TO, COPY_TO, RESTORE -> {
                 // As in Redis, an overwritten destination counts as deleted first, so it gets a "new" event.
                 existed = false;
-                recordKeyCreated();
+                recordIfKeyCreated();
                 if (event == KeyspaceEventType.COPY_TO || event == KeyspaceEventType.RESTORE) {
                     bufferEvent(event);
                 } else {
-                    destinationEvent = notification(event);
+                    destinationEvent = newNotificationIfEnabled(event);
                 }
             }
             case RENAME_FROM, MOVE_FROM -> {
@@ -308,13 +308,13 @@ public final class KeyspaceNotificationRecorder {
 
     private void recordSet(long operation) {
         recordChange(KeyspaceEventType.SET);
-        if (EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
+        if (EncodedOperation.hasFlag(operation, OperationFlags.HAS_DEADLINE)) {
             bufferEvent(KeyspaceEventType.EXPIRE);
         }
     }
 
     private void recordExpire(long operation, OperationOutcome outcome) {
-        if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
+        if (!EncodedOperation.hasFlag(operation, OperationFlags.HAS_DEADLINE)) {
             bufferEvent(KeyspaceEventType.PERSIST);
         } else {
             // Version 0 means that the deadline was in the past, so the key was deleted.
@@ -327,11 +327,11 @@ public final class KeyspaceNotificationRecorder {
             return;
         }
         switch (type) {
-            case OperationType.ROOM_CONFIGURE -> recordRoomCreated();
+            case OperationType.ROOM_CONFIGURE -> recordIfRoomCreated();
             case OperationType.ROOM_DELETE -> bufferEvent(KeyspaceEventType.DEL);
             case OperationType.ROOM_EXPIRED -> bufferEvent(KeyspaceEventType.EXPIRED);
             case OperationType.ROOM_APPEND -> {
-                recordRoomCreated();
+                recordIfRoomCreated();
                 bufferEvent(KeyspaceEventType.XADD);
                 // The outcome's number is the count of events that the append has trimmed.
                 if (outcome.number() > 0) {
@@ -342,7 +342,7 @@ public final class KeyspaceNotificationRecorder {
             case OperationType.ROOM_REMOVE -> bufferEvent(KeyspaceEventType.XDEL);
             case OperationType.ROOM_SET_ID -> bufferEvent(KeyspaceEventType.XSETID);
             case OperationType.SHARED_CREATE -> {
-                recordRoomCreated();
+                recordIfRoomCreated();
                 bufferEvent(KeyspaceEventType.XGROUP_CREATE);
             }
             case OperationType.SHARED_SET_POSITION -> bufferEvent(KeyspaceEventType.XGROUP_SETID);
@@ -361,7 +361,7 @@ public final class KeyspaceNotificationRecorder {
         }
     }
 
-    private void recordRoomCreated() {
+    private void recordIfRoomCreated() {
         if (!existed) {
             bufferEvent(KeyspaceEventType.NEW);
         }
@@ -378,7 +378,7 @@ public final class KeyspaceNotificationRecorder {
     }
 
     private void bufferEvent(KeyspaceEventType event) {
-        KeyspaceNotification notification = notification(event);
+        KeyspaceNotification notification = newNotificationIfEnabled(event);
         if (notification == null) {
             return;
         }
@@ -392,7 +392,7 @@ public final class KeyspaceNotificationRecorder {
     }
 
     /** Creates a notification for the current key; null if the event's class is not enabled. */
-    private @Nullable KeyspaceNotification notification(KeyspaceEventType event) {
+    private @Nullable KeyspaceNotification newNotificationIfEnabled(KeyspaceEventType event) {
         return (enabledFlags & event.bit()) == 0
                 ? null
                 : new KeyspaceNotification(event, domain, database, keyCopy(), enabledFlags);
@@ -408,7 +408,7 @@ public final class KeyspaceNotificationRecorder {
     }
 
     /** Records the keys that ADVANCE deletes, and passes them to the operation's sink. */
-    private final class ExpiredKeys implements OperationResultSink {
+    private final class ExpiredKeySink implements OperationResultSink {
         private OperationResultSink next = OperationResultSink.NONE;
 
         OperationResultSink delegateTo(OperationResultSink sink) {

@@ -20,7 +20,7 @@ public final class CustomMetrics {
     public static final String COUNTER = "counter";
     public static final String GAUGE = "gauge";
     public static final String HISTOGRAM = "histogram";
-    public static final int VALUES_MAX = 1000;
+    public static final int VALUE_COUNT_MAX = 1000;
     public static final int BUCKETS_MAX = 30;
 
     /** The prefix of a custom metric's name in baselines and alert rules. */
@@ -33,7 +33,7 @@ public final class CustomMetrics {
     /** Bounds the values, so that their sums stay finite. */
     private static final double VALUE_MAX = 1e18;
 
-    private static final String TOTAL = "_total";
+    private static final String TOTAL_SUFFIX = "_total";
     /** The suffixes that Prometheus and OpenMetrics reserve. */
     private static final Pattern RESERVED_SUFFIX = Pattern.compile(".*_(total|count|sum|bucket|created)");
 
@@ -64,8 +64,8 @@ public final class CustomMetrics {
     public record Metric(
             String name, String type, String help, Map<SortedMap<String, String>, HistogramSnapshot> series) {
         /** The milliseconds of one unit; 0 unless it is a histogram of durations. */
-        double unitMillis() {
-            return type.equals(HISTOGRAM) ? unitMillisOf(name) : 0;
+        double millisPerUnit() {
+            return type.equals(HISTOGRAM) ? millisPerUnitOf(name) : 0;
         }
     }
 
@@ -80,7 +80,7 @@ public final class CustomMetrics {
         Entry(String type, List<Double> buckets) {
             this.type = type;
             this.buckets = buckets;
-            this.empty = HistogramSnapshot.empty(array(buckets));
+            this.empty = HistogramSnapshot.empty(toDoubleArray(buckets));
         }
     }
 
@@ -94,7 +94,7 @@ public final class CustomMetrics {
         this.seriesMax = seriesMax;
     }
 
-    static double unitMillisOf(String name) {
+    static double millisPerUnitOf(String name) {
         if (name.endsWith("_seconds")) {
             return 1000;
         }
@@ -107,9 +107,9 @@ public final class CustomMetrics {
      * @throws SynapException INVALID_ARGUMENT or LIMIT_REACHED; nothing has changed then
      */
     public HistogramSnapshot record(Change change) {
-        check(change);
+        validateChange(change);
         SortedMap<String, String> labels = labels(change.labels());
-        double[] values = array(change.values());
+        double[] values = toDoubleArray(change.values());
         synchronized (this) {
             Entry entry = validateOrCreateEntry(change, metrics.get(change.name()));
             HistogramSnapshot before = entry.series.get(labels);
@@ -139,7 +139,8 @@ public final class CustomMetrics {
             return existing;
         }
         // In OpenMetrics, a counter's family name omits the _total suffix.
-        String conflictingName = change.type().equals(COUNTER) ? withoutTotal(change.name()) : change.name() + TOTAL;
+        String conflictingName =
+                change.type().equals(COUNTER) ? withoutTotal(change.name()) : change.name() + TOTAL_SUFFIX;
         if (metrics.containsKey(conflictingName)) {
             throw invalid(change.name() + " would be confused with the metric " + conflictingName);
         }
@@ -150,16 +151,16 @@ public final class CustomMetrics {
             return new Entry(change.type(), change.buckets());
         }
         // The default bounds are milliseconds; convert them if the metric's name ends with _seconds.
-        double unit = Math.max(1, unitMillisOf(change.name()));
+        double unit = Math.max(1, millisPerUnitOf(change.name()));
         return new Entry(
                 HISTOGRAM, DEFAULT_BUCKETS.stream().map(bound -> bound / unit).toList());
     }
 
     private static String withoutTotal(String name) {
-        return name.substring(0, name.length() - TOTAL.length());
+        return name.substring(0, name.length() - TOTAL_SUFFIX.length());
     }
 
-    private static void check(Change change) {
+    private static void validateChange(Change change) {
         String name = change.name();
         if (!NAME.matcher(name).matches()) {
             throw invalid(
@@ -169,8 +170,8 @@ public final class CustomMetrics {
             throw invalid("type must be counter, gauge or histogram");
         }
         boolean isCounter = change.type().equals(COUNTER);
-        if (isCounter && !name.endsWith(TOTAL)) {
-            throw invalid("the name of a counter ends with _total, as in " + name + TOTAL);
+        if (isCounter && !name.endsWith(TOTAL_SUFFIX)) {
+            throw invalid("the name of a counter ends with _total, as in " + name + TOTAL_SUFFIX);
         }
         if (RESERVED_SUFFIX.matcher(isCounter ? withoutTotal(name) : name).matches()) {
             throw invalid("_total is only for the end of a counter, and Prometheus reserves _count, _sum, _bucket and"
@@ -232,7 +233,7 @@ public final class CustomMetrics {
         return all;
     }
 
-    private static double[] array(List<Double> values) {
+    private static double[] toDoubleArray(List<Double> values) {
         double[] array = new double[values.size()];
         Arrays.setAll(array, values::get);
         return array;

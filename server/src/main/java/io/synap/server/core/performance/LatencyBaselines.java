@@ -67,7 +67,7 @@ final class LatencyBaselines {
                 new TreeMap<>(Map.of(SEARCH_ROUTE, config.searchMillis(), "log.fsync", config.fileMillis()));
         CACHE_OPERATIONS.forEach(operation -> millis.put(operation, config.cacheMillis()));
         custom.stream()
-                .filter(metric -> metric.unitMillis() > 0)
+                .filter(metric -> metric.millisPerUnit() > 0)
                 .forEach(metric -> millis.put(CustomMetrics.PREFIX + metric.name(), configured(metric.name())));
         millis.values().removeIf(mean -> mean == 0);
         SortedMap<String, Baseline> baselines = new TreeMap<>();

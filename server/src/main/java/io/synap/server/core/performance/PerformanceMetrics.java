@@ -20,10 +20,10 @@ public final class PerformanceMetrics implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
         families.gauge("performance_findings", "Resources and operations that are over their thresholds.", points -> {
-            Map<String, Long> counts = monitor.findings();
+            Map<String, Long> counts = monitor.countFindingsByMetric();
             ServerMetricSource.METRICS.forEach(metric -> points.add(counts.getOrDefault(metric, 0L), "metric", metric));
         });
-        for (CustomMetrics.Metric metric : monitor.custom().all()) {
+        for (CustomMetrics.Metric metric : monitor.customMetrics().all()) {
             String name = PREFIX + metric.name();
             switch (metric.type()) {
                 case CustomMetrics.COUNTER -> families.counter(name, metric.help(), points -> addSums(metric, points));

@@ -107,11 +107,11 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         if (enabled) {
             long intervalMillis = TimeUnit.SECONDS.toMillis(config.windowSeconds()) / SAMPLES_PER_WINDOW;
             var _ = executor.scheduleWithFixedDelay(
-                    this::sample, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
+                    this::recordSample, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
         }
     }
 
-    synchronized void sample() {
+    synchronized void recordSample() {
         try {
             PerformanceSampleWindow interval = new PerformanceSampleWindow(samples.getLast(), takeSample());
             PerformanceProbe.Reading reading = interval.to().server();
@@ -144,13 +144,13 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         return new PerformanceSampleWindow.Sample(clock.millis(), probe.read(), custom.all());
     }
 
-    private synchronized PerformanceSampleWindow window() {
+    private synchronized PerformanceSampleWindow measureCurrentWindow() {
         ensureEnabled();
         return new PerformanceSampleWindow(samples.getFirst(), takeSample());
     }
 
     private PerformanceAssessment assess() {
-        PerformanceSampleWindow window = window();
+        PerformanceSampleWindow window = measureCurrentWindow();
         return new PerformanceAssessment(
                 config, window, baselines.all(window.to().custom()));
     }
@@ -164,7 +164,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
      *
      * @throws SynapException NOT_SUPPORTED if metrics are disabled
      */
-    public CustomMetrics custom() {
+    public CustomMetrics customMetrics() {
         ensureEnabled();
         return custom;
     }
@@ -180,7 +180,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     /** Returns the number of findings (threshold violations) by metric. Must not be called on an event loop. */
-    public Map<String, Long> findings() {
+    public Map<String, Long> countFindingsByMetric() {
         return assess().findings.stream()
                 .collect(Collectors.groupingBy(PerformanceAssessment.Finding::metric, Collectors.counting()));
     }
@@ -196,7 +196,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     /** Returns the report as an HTML page, to be served with {@link PerformanceHtmlReport#POLICY}. */
-    public CompletionStage<String> page() {
+    public CompletionStage<String> htmlReport() {
         return submit(() -> CompletableFuture.completedFuture(
                 PerformanceHtmlReport.html(SnakeCaseJson.MAPPER.valueToTree(buildReport()))));
     }
@@ -214,7 +214,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     private Map<String, Object> buildReport() {
         Map<String, Object> result = buildOverview();
         result.put("baselines", baselines.all(custom.all()).values());
-        result.put("metrics", customList());
+        result.put("metrics", describeCustomMetrics());
         return result;
     }
 
@@ -258,13 +258,14 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         commonFields.put("requests", window.requests());
         commonFields.put(
                 "requests_per_second", PerformanceAssessment.roundToFourDigits(window.perSecond(window.requests())));
+        // The key "faults" counts the requests that failed because of the server.
         commonFields.put("faults", window.faults());
         return commonFields;
     }
 
     /** The custom metrics with their series. */
-    public CompletionStage<Map<String, Object>> listCustom() {
-        return computeAsync(() -> Map.of("metrics", customList()));
+    public CompletionStage<Map<String, Object>> listCustomMetrics() {
+        return computeAsync(() -> Map.of("metrics", describeCustomMetrics()));
     }
 
     record Series(
@@ -274,7 +275,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
 
     record ListedMetric(String name, String type, String help, List<Series> series) {}
 
-    private List<ListedMetric> customList() {
+    private List<ListedMetric> describeCustomMetrics() {
         return custom.all().stream()
                 .map(metric -> new ListedMetric(
                         metric.name(),
@@ -304,13 +305,14 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
      * @throws SynapException INVALID_ARGUMENT
      */
     public CompletionStage<Map<String, Object>> setBaseline(String operation, double meanMillis) {
-        checkOperation(operation);
+        validateOperationName(operation);
         if (!(meanMillis >= BASELINE_MILLIS_MIN && meanMillis <= BASELINE_MILLIS_MAX)) {
             throw invalid("mean_ms must be from 0.000001 to 86400000");
         }
         Baseline baseline = new Baseline(operation, meanMillis, "set");
-        return submit(() ->
-                baselines.change(stored -> stored.put(operation, baseline)).thenApply(_ -> toMap(baseline)));
+        return submit(() -> baselines
+                .change(stored -> stored.put(operation, baseline))
+                .thenApply(_ -> toMapWithoutNulls(baseline)));
     }
 
     /**
@@ -320,10 +322,10 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
      */
     public CompletionStage<Map<String, Object>> captureBaselines(@Nullable String operation) {
         if (operation != null) {
-            checkOperation(operation);
+            validateOperationName(operation);
         }
         return submit(() -> {
-            List<Baseline> captured = window().operations().entrySet().stream()
+            List<Baseline> captured = measureCurrentWindow().operations().entrySet().stream()
                     .filter(entry -> operation == null
                             ? !LatencyBaselines.mayWait(entry.getKey())
                             : operation.equals(entry.getKey()))
@@ -338,7 +340,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
                     .toList();
             return baselines
                     .change(stored -> captured.forEach(baseline -> stored.put(baseline.operation(), baseline)))
-                    .thenApply(_ -> toMap(Map.of("baselines", captured)));
+                    .thenApply(_ -> toMapWithoutNulls(Map.of("baselines", captured)));
         });
     }
 
@@ -353,10 +355,10 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
                 .thenApply(removed -> Map.of("removed", removed)));
     }
 
-    private void checkOperation(String operation) {
+    private void validateOperationName(String operation) {
         if (operation.startsWith(CustomMetrics.PREFIX)) {
             String name = operation.substring(CustomMetrics.PREFIX.length());
-            if (!CustomMetrics.NAME.matcher(name).matches() || CustomMetrics.unitMillisOf(name) == 0) {
+            if (!CustomMetrics.NAME.matcher(name).matches() || CustomMetrics.millisPerUnitOf(name) == 0) {
                 throw invalid("a custom operation is a histogram whose name ends with _seconds, _milliseconds or _ms");
             }
         } else if (!probe.isKnownOperation(operation)) {
@@ -366,7 +368,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     private CompletionStage<Map<String, Object>> computeAsync(Supplier<Object> work) {
-        return submit(() -> CompletableFuture.completedFuture(toMap(work.get())));
+        return submit(() -> CompletableFuture.completedFuture(toMapWithoutNulls(work.get())));
     }
 
     private <T> CompletionStage<T> submit(Supplier<CompletionStage<T>> work) {
@@ -387,7 +389,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     @SuppressWarnings("unchecked") // The names of a JSON object are texts.
-    private static Map<String, Object> toMap(Object value) {
+    private static Map<String, Object> toMapWithoutNulls(Object value) {
         Map<String, Object> plain = SnakeCaseJson.MAPPER.convertValue(value, Map.class);
         removeNulls(plain);
         return plain;

@@ -86,11 +86,11 @@ record PerformanceSampleWindow(Sample from, Sample to) {
         deltas(from.server().operations(), to.server().operations())
                 .forEach((name, values) -> byName.put(name, new Durations(values, 1000)));
         for (CustomMetrics.Metric metric : to.custom()) {
-            if (metric.unitMillis() > 0) {
+            if (metric.millisPerUnit() > 0) {
                 deltas(metric).values().stream()
                         .reduce(HistogramSnapshot::plus)
                         .ifPresent(sum -> byName.put(
-                                CustomMetrics.PREFIX + metric.name(), new Durations(sum, metric.unitMillis())));
+                                CustomMetrics.PREFIX + metric.name(), new Durations(sum, metric.millisPerUnit())));
             }
         }
         byName.values().removeIf(durations -> durations.values().count() == 0);

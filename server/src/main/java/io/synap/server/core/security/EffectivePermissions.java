@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A name is allowed if a grant matches it, and none of these restrictions excludes it:
  *
  * <ul>
- * <li>The upper bound, such as the permissions of an API key's owner, must allow it too; see {@link #within}.
+ * <li>The upper bound, such as the permissions of an API key's owner, must allow it too; see {@link #intersectedWith}.
  * <li>Audit rooms are hidden from non-administrators, and some uses of internal rooms and queues need an explicit grant
  * instead of a wildcard; see {@link #withInternalNamesProtected}.
  * <li>A namespace (a name prefix) <em>guards</em> its names if it has an authorization webhook or a publisher rule. A
@@ -207,8 +207,8 @@ public final class EffectivePermissions {
     }
 
     /** Returns the intersection of these permissions with the other ones. */
-    public EffectivePermissions within(EffectivePermissions other) {
-        EffectivePermissions outer = upperBound == null ? other : upperBound.within(other);
+    public EffectivePermissions intersectedWith(EffectivePermissions other) {
+        EffectivePermissions outer = upperBound == null ? other : upperBound.intersectedWith(other);
         return outer.isUnlimited() ? this : new EffectivePermissions(grants, user, outer, hiddenAuditRoom, guard);
     }
 
@@ -294,7 +294,7 @@ public final class EffectivePermissions {
     }
 
     /** Whether the permission holds for every room, except perhaps those of the server. */
-    public boolean allowsAllRooms(Permission permission) {
+    public boolean allowsAllClientRooms(Permission permission) {
         return allowsPattern(PermissionDomain.STREAM, permission, "*");
     }
 
@@ -316,8 +316,8 @@ public final class EffectivePermissions {
                                 && !allowsExplicitly(index, name, length)))) {
             return false;
         }
-        NamespaceGuard activeGuard = guards[index];
-        if (activeGuard != null && activeGuard.excludes(domain, permission, name, length)) {
+        NamespaceGuard applicableGuard = guards[index];
+        if (applicableGuard != null && applicableGuard.excludes(domain, permission, name, length)) {
             return false;
         }
         for (Glob pattern : patterns[index]) {
@@ -345,7 +345,7 @@ public final class EffectivePermissions {
             return !startsWith(name, length, JOB_QUEUE_PREFIX);
         }
         for (byte[] room : SECRET_ROOMS) {
-            if (RawMemory.same(name, length, room)) {
+            if (RawMemory.contentEquals(name, length, room)) {
                 return true;
             }
         }
@@ -353,9 +353,9 @@ public final class EffectivePermissions {
     }
 
     /** @throws SynapException NO_PERMISSION unless the client is an administrator, or has a grant that names the internal queue */
-    public void requireNamedQueue(Permission permission, NativeRange name) {
+    public void requireExplicitQueueGrant(Permission permission, NativeRange name) {
         if (!allowsExplicitly(index(PermissionDomain.QUEUE, permission), name.address(), name.length())) {
-            throw refusal(/* isGranted= */ false, PermissionDomain.QUEUE, permission, name.toArray());
+            throw noPermissionError(/* isGranted= */ false, PermissionDomain.QUEUE, permission, name.toArray());
         }
     }
 
@@ -373,11 +373,12 @@ public final class EffectivePermissions {
     }
 
     private static boolean startsWith(long name, int length, byte[] prefix) {
-        return length >= prefix.length && RawMemory.same(name, prefix.length, prefix);
+        return length >= prefix.length && RawMemory.contentEquals(name, prefix.length, prefix);
     }
 
     private boolean isAuditRoom(long name, int length) {
-        return RawMemory.same(name, length, hiddenAuditRoomBytes) || startsWith(name, length, AUDIT_PREFIX_BYTES);
+        return RawMemory.contentEquals(name, length, hiddenAuditRoomBytes)
+                || startsWith(name, length, AUDIT_PREFIX_BYTES);
     }
 
     /** Whether the permission holds for a name, which is copied to native memory if it needs a check. */
@@ -395,7 +396,7 @@ public final class EffectivePermissions {
     /** @throws SynapException NO_PERMISSION if the permission does not hold for the name */
     public void require(PermissionDomain domain, Permission permission, NativeRange name) {
         if (!allows(domain, permission, name.address(), name.length())) {
-            throw refusal(
+            throw noPermissionError(
                     unguarded().allows(domain, permission, name.address(), name.length()),
                     domain,
                     permission,
@@ -406,7 +407,7 @@ public final class EffectivePermissions {
     /** Throws NO_PERMISSION if the permission does not hold for the name. */
     public void require(PermissionDomain domain, Permission permission, byte[] name) {
         if (!allows(domain, permission, name)) {
-            throw refusal(unguarded().allows(domain, permission, name), domain, permission, name);
+            throw noPermissionError(unguarded().allows(domain, permission, name), domain, permission, name);
         }
     }
 
@@ -418,7 +419,7 @@ public final class EffectivePermissions {
     public void requirePattern(PermissionDomain domain, Permission permission, byte[] pattern) {
         String text = new String(pattern, StandardCharsets.ISO_8859_1);
         if (!allowsPattern(domain, permission, text)) {
-            throw refusal(unguarded().allowsPattern(domain, permission, text), domain, permission, pattern);
+            throw noPermissionError(unguarded().allowsPattern(domain, permission, text), domain, permission, pattern);
         }
     }
 
@@ -427,7 +428,7 @@ public final class EffectivePermissions {
      *
      * @param isGranted true if a grant covers the name and only a namespace guard excludes it
      */
-    private static SynapException refusal(
+    private static SynapException noPermissionError(
             boolean isGranted, PermissionDomain domain, Permission permission, byte[] name) {
         String shown = shorten(new String(name, StandardCharsets.UTF_8));
         return isGranted
@@ -435,13 +436,13 @@ public final class EffectivePermissions {
                         ErrorCode.NO_PERMISSION,
                         "a namespace guards " + domain.text() + ":" + shown + ", so only a backend can "
                                 + permission.text() + " it in this way")
-                : missingGrant(domain, permission, shown);
+                : missingGrantError(domain, permission, shown);
     }
 
     private boolean allowsPattern(PermissionDomain domain, Permission permission, String pattern) {
         int index = index(domain, permission);
-        NamespaceGuard activeGuard = guards[index];
-        if (activeGuard != null && activeGuard.excludes(domain, permission, pattern)) {
+        NamespaceGuard applicableGuard = guards[index];
+        if (applicableGuard != null && applicableGuard.excludes(domain, permission, pattern)) {
             return false;
         }
         return allowsAllNames[index]
@@ -455,20 +456,21 @@ public final class EffectivePermissions {
      * star wildcards, and a star must cover each requested wildcard.
      */
     private static boolean covers(Glob[] patterns, String requested) {
-        String sampleName = WILDCARDS.matcher(requested).replaceAll(WILDCARD_MARKER);
+        String markedPattern = WILDCARDS.matcher(requested).replaceAll(WILDCARD_MARKER);
         // The channel pattern "a.#" also matches its parent channel "a", so the grant must match that too.
-        boolean hasParent = requested.endsWith(".#") && sampleName.endsWith("." + WILDCARD_MARKER);
-        String parent = hasParent ? sampleName.substring(0, sampleName.length() - 2) : sampleName;
-        boolean isName = sampleName.equals(requested);
+        boolean hasParent = requested.endsWith(".#") && markedPattern.endsWith("." + WILDCARD_MARKER);
+        String parent = hasParent ? markedPattern.substring(0, markedPattern.length() - 2) : markedPattern;
+        boolean isName = markedPattern.equals(requested);
         return Arrays.stream(patterns)
-                .anyMatch(pattern ->
-                        (isName || pattern.hasOnlyStars()) && pattern.matches(sampleName) && pattern.matches(parent));
+                .anyMatch(pattern -> (isName || pattern.hasOnlyStarWildcards())
+                        && pattern.matches(markedPattern)
+                        && pattern.matches(parent));
     }
 
     /** @throws SynapException NO_PERMISSION if the permission does not hold for every name */
     public void requireAll(PermissionDomain domain, Permission permission) {
         if (!allowsAll(domain, permission)) {
-            throw missingGrant(domain, permission, "");
+            throw missingGrantError(domain, permission, "");
         }
     }
 
@@ -495,7 +497,7 @@ public final class EffectivePermissions {
      *
      * @param name empty if the command has none
      */
-    public static SynapException missingGrant(PermissionDomain domain, Permission permission, String name) {
+    public static SynapException missingGrantError(PermissionDomain domain, Permission permission, String name) {
         return new MissingGrantException(domain, permission, name);
     }
 }

@@ -35,7 +35,7 @@ public final class NamespaceResolver {
     /** The namespace of a name in native memory; null if it has none. */
     public @Nullable Namespace of(long name, int length) {
         for (int i = 0; i < prefixes.length; i++) {
-            if (length >= prefixes[i].length && RawMemory.same(name, prefixes[i].length, prefixes[i])) {
+            if (length >= prefixes[i].length && RawMemory.contentEquals(name, prefixes[i].length, prefixes[i])) {
                 return all.get(i);
             }
         }

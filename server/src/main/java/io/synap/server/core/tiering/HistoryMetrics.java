@@ -40,7 +40,7 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
         families.counter(
                 "history_append_waits_total",
                 "Times that a write has waited for sealing.",
-                points -> points.add(history.waits()));
+                points -> points.add(history.throttledWriteCount()));
         families.counter("history_cache_reads_total", "Reads of the cache of sealed events.", points -> {
             points.add(stats.cacheHits(), "result", "hit");
             points.add(stats.cacheMisses(), "result", "miss");

@@ -73,9 +73,9 @@ public final class SealingThread implements AutoCloseable {
                 shard.unlock();
             }
             // The listener also runs on role changes.
-            node.onServingChange(index, this::wake);
+            node.onRoleOrPlacementChange(index, this::wake);
         }
-        store.onWritten(this::wake);
+        store.addWriteProgressListener(this::wake);
         thread = Thread.ofPlatform().name("synap-sealer").daemon().start(this::run);
     }
 
@@ -86,7 +86,7 @@ public final class SealingThread implements AutoCloseable {
     }
 
     private void run() {
-        ShardAccessor access = node.newAccess();
+        ShardAccessor access = node.newAccessor();
         try {
             while (!closed && node.failure() == null) {
                 if (node.role() != ReplicationRole.PRIMARY) {
@@ -97,7 +97,7 @@ public final class SealingThread implements AutoCloseable {
             }
         } catch (InterruptedException | RuntimeException e) {
             // Fail the node: without this thread, appends that wait for sealing would wait forever.
-            var _ = node.fault(e);
+            var _ = node.failStop(e);
         }
     }
 
@@ -115,7 +115,7 @@ public final class SealingThread implements AutoCloseable {
 
     /** Executes at most one operation on each shard; returns whether there was any. */
     private boolean runRound(ShardAccessor access) {
-        access.tick();
+        access.refreshClockAndBudget();
         boolean isResealDue = access.now() >= nextResealCheckMillis;
         boolean madeProgress = false;
         try {
@@ -125,11 +125,11 @@ public final class SealingThread implements AutoCloseable {
                 ShardHistory history = historyOf(nextShard);
                 if (history.isSealDue() || (isResealDue && history.hasResealable())) {
                     // Let requests that are waiting for this shard's lock run first.
-                    node.engine().shard(nextShard).locking().yieldToParked();
+                    node.engine().shard(nextShard).shardLock().yieldToParked();
                     if (!node.history().canSeal() || !access.hasLogSpace(OPERATION_BYTES)) {
                         return madeProgress;
                     }
-                    access.ensureServing();
+                    access.requireCanLogWrite();
                     // Prefer sealing. Otherwise reseal a verified file whose reseal delay has passed.
                     madeProgress |= (history.isSealDue() && sealer.sealDue(nextShard, access))
                             || (isResealDue

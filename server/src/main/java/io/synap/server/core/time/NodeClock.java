@@ -75,7 +75,7 @@ public final class NodeClock {
     private final ClockSources clocks;
     private final Consumer<PersistedClock> persister;
     private final long startNanos;
-    private final boolean isMember;
+    private final boolean isClusterMember;
     /** The engine time at which the machine booted. */
     private volatile long engineTimeAtBootMillis;
     /** The engine time at {@link #startNanos}, plus the time that the machine has been suspended since. */
@@ -113,18 +113,18 @@ public final class NodeClock {
     /**
      * Resumes engine time after recovery: by uptime if the machine has not rebooted, otherwise by the wall clock.
      *
-     * @param lastMillis the latest time in the recovered data; the clock never starts earlier
-     * @param isMember whether the server belongs to a cluster
+     * @param latestDataMillis the latest time in the recovered data; the clock never starts earlier
+     * @param isClusterMember whether the server belongs to a cluster
      * @param persister stores the clock state for the next start
      */
     public NodeClock(
             ClockSources clocks,
             PersistedClock persisted,
-            long lastMillis,
-            boolean isMember,
+            long latestDataMillis,
+            boolean isClusterMember,
             Consumer<PersistedClock> persister) {
         this.clocks = clocks;
-        this.isMember = isMember;
+        this.isClusterMember = isClusterMember;
         this.persister = persister;
         Reading reading = Reading.of(clocks);
         long wallMillis = reading.wall().toEpochMilli();
@@ -133,8 +133,8 @@ public final class NodeClock {
                 && persisted.boot().equals(clocks.bootId());
         long now =
                 sameBoot ? persisted.bootedMillis() + reading.uptimeMillis() : wallMillis - persisted.wallAheadMillis();
-        startMillis = Math.max(now, lastMillis);
-        estimated = isMember && !sameBoot;
+        startMillis = Math.max(now, latestDataMillis);
+        estimated = isClusterMember && !sameBoot;
         // Align the millisecond boundaries of engine time with those of the wall clock.
         startNanos = reading.nanos()
                 - Duration.between(Instant.ofEpochMilli(wallMillis), reading.wall())
@@ -145,17 +145,17 @@ public final class NodeClock {
         wallOffsetMillis = exceedsReadJitter(ahead - persisted.wallAheadMillis()) ? ahead : persisted.wallAheadMillis();
         // shownAheadMillis is the persisted client offset, and wallAheadMillis the persisted offset of this machine's
         // wall clock.
-        clientOffsetMillis = isMember
+        clientOffsetMillis = isClusterMember
                 ? persisted.shownAheadMillis()
-                : wallOffsetMillis + toleratedSkew(persisted.shownAheadMillis() - persisted.wallAheadMillis());
+                : wallOffsetMillis + skewIfTolerated(persisted.shownAheadMillis() - persisted.wallAheadMillis());
         lastSlewNanos = reading.nanos();
-        logStep(wallOffsetMillis - persisted.wallAheadMillis());
+        logWallClockJump(wallOffsetMillis - persisted.wallAheadMillis());
         persist(currentState());
     }
 
     /** Creates a node clock from a clock that is never adjusted. */
     public static NodeClock of(Clock clock) {
-        return new NodeClock(ClockSources.of(clock), PersistedClock.NONE, 0, /* isMember= */ false, state -> {});
+        return new NodeClock(ClockSources.of(clock), PersistedClock.NONE, 0, /* isClusterMember= */ false, state -> {});
     }
 
     /**
@@ -176,8 +176,8 @@ public final class NodeClock {
     }
 
     /** The clock that clients see: the wall clock, or on a member the cluster clock. */
-    public Clock wall() {
-        return isMember ? new ClusterClock() : clocks.wall();
+    public Clock clientClock() {
+        return isClusterMember ? new ClusterClock() : clocks.wall();
     }
 
     private final class ClusterClock extends Clock {
@@ -201,9 +201,9 @@ public final class NodeClock {
      * Returns the client offset: how far the clock that clients see is ahead of engine time; negative if it is behind.
      * First updates the offsets if the wall clock has jumped.
      */
-    public long wallAheadMillis() {
+    public long currentClientOffsetMillis() {
         if (exceedsReadJitter(clocks.wall().millis() - now() - wallOffsetMillis)) {
-            detectClockJumps();
+            compensateClockJumps();
         }
         return clientOffsetMillis;
     }
@@ -223,7 +223,7 @@ public final class NodeClock {
      *
      * @param transitMillisMax the longest that the message may have been in transit
      */
-    public synchronized void follow(ClusterTime leader, long transitMillisMax) {
+    public synchronized void followLeader(ClusterTime leader, long transitMillisMax) {
         if (leader.estimated()) {
             return;
         }
@@ -242,20 +242,20 @@ public final class NodeClock {
     /**
      * Called when this member becomes the leader; it continues its predecessor's time.
      *
-     * @param lastMillis the latest time in the data; the clock is advanced to at least this
+     * @param latestDataMillis the latest time in the data; the clock is advanced to at least this
      */
-    public synchronized void lead(long lastMillis) {
-        shiftEngineTime(Math.max(0, lastMillis - now()));
+    public synchronized void becomeLeader(long latestDataMillis) {
+        shiftEngineTime(Math.max(0, latestDataMillis - now()));
         leaderOffsetMillis = null;
         estimated = false;
     }
 
     /**
-     * Adopts the primary's {@link #wallAheadMillis()} as the client offset. A cluster member ignores it, and follows
-     * its leader instead.
+     * Adopts the primary's {@link #currentClientOffsetMillis()} as the client offset. A cluster member ignores it, and
+     * follows its leader instead.
      */
     public synchronized void followPrimary(long offsetMillis) {
-        if (!isMember) {
+        if (!isClusterMember) {
             clientOffsetMillis = offsetMillis;
         }
     }
@@ -265,11 +265,11 @@ public final class NodeClock {
      * synchronized, and otherwise uses its own wall clock.
      */
     public synchronized void promote() {
-        clientOffsetMillis = wallOffsetMillis + toleratedSkew(clientOffsetMillis - wallOffsetMillis);
+        clientOffsetMillis = wallOffsetMillis + skewIfTolerated(clientOffsetMillis - wallOffsetMillis);
     }
 
     /** Returns the skew if it is small enough for the two clocks to count as synchronized, otherwise 0. */
-    private static long toleratedSkew(long skewMillis) {
+    private static long skewIfTolerated(long skewMillis) {
         return Math.abs(skewMillis) <= SKEW_MILLIS_MAX ? skewMillis : 0;
     }
 
@@ -304,7 +304,7 @@ public final class NodeClock {
      * Advances engine time by any time that the machine was suspended, and updates the offsets if the wall clock was
      * adjusted.
      */
-    private synchronized void detectClockJumps() {
+    private synchronized void compensateClockJumps() {
         Reading reading = Reading.of(clocks);
         // Uptime includes suspension and the monotonic clock does not, so their difference is the time suspended.
         long suspendedMillis = reading.uptimeMillis() < 0
@@ -316,12 +316,12 @@ public final class NodeClock {
         long step = reading.wall().toEpochMilli() - engineTimeAt(reading.nanos()) - wallOffsetMillis;
         if (exceedsReadJitter(step)) {
             wallOffsetMillis += step;
-            clientOffsetMillis += isMember ? 0 : step;
-            logStep(step);
+            clientOffsetMillis += isClusterMember ? 0 : step;
+            logWallClockJump(step);
         }
     }
 
-    private static void logStep(long step) {
+    private static void logWallClockJump(long step) {
         if (Math.abs(step) >= SIGNIFICANT_DIFFERENCE_MILLIS) {
             LOG.warn(
                     "the wall clock was set {} by {} ms; TTLs, leases and delays do not change",
@@ -344,14 +344,14 @@ public final class NodeClock {
      * @param primaryEngineMillis the primary's {@link #now}
      * @param offsetMillis the primary's client offset, if it has sent one
      */
-    public PersistedClock persistedAt(long primaryEngineMillis, OptionalLong offsetMillis) {
+    public PersistedClock stateForReplica(long primaryEngineMillis, OptionalLong offsetMillis) {
         Reading reading = Reading.of(clocks);
         long localWallOffset = reading.wall().toEpochMilli() - primaryEngineMillis;
         // If the primary sent no offset, assume 0, unless its engine time differs from the local wall clock by more
         // than the tolerated skew.
-        long clientOffset = offsetMillis.orElse(localWallOffset - toleratedSkew(localWallOffset));
+        long clientOffset = offsetMillis.orElse(localWallOffset - skewIfTolerated(localWallOffset));
         // A small remaining lag of the primary's time is attributed to the message's time in transit.
-        long transitMillis = Math.max(0, toleratedSkew(localWallOffset - clientOffset));
+        long transitMillis = Math.max(0, skewIfTolerated(localWallOffset - clientOffset));
         return new PersistedClock(
                 clocks.bootId(),
                 primaryEngineMillis + transitMillis - reading.uptimeMillis(),
@@ -365,8 +365,8 @@ public final class NodeClock {
      */
     public void checkAndPersist() {
         // This call detects wall clock jumps and suspensions as a side effect.
-        var _ = wallAheadMillis();
-        if (isMember) {
+        var _ = currentClientOffsetMillis();
+        if (isClusterMember) {
             slew();
             logClockSkew(aheadOfClusterMillis());
         }

@@ -93,7 +93,7 @@ public final class MemberSessionClient {
      */
     private static final long LEADING_IDLE_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
-    private final String self;
+    private final String nodeName;
     private final LongSupplier nanoClock;
     private final LongSupplier random;
 
@@ -107,31 +107,31 @@ public final class MemberSessionClient {
     private long leadingTerm = SessionHeartbeat.NOT_LEADING;
 
     /** @param nanoClock a monotonic clock */
-    MemberSessionClient(String self, LongSupplier nanoClock, LongSupplier random) {
-        this.self = self;
+    MemberSessionClient(String nodeName, LongSupplier nanoClock, LongSupplier random) {
+        this.nodeName = nodeName;
         this.nanoClock = nanoClock;
         this.random = random;
     }
 
     /** Sets the transport for leaders with an HTTP port. */
-    public synchronized void useHttp(Transport transport) {
+    public synchronized void setHttpTransport(Transport transport) {
         http = transport;
     }
 
     /** Sets the transport that is used if this node or the leader serves no HTTP. */
-    public synchronized void useResp(Transport transport) {
+    public synchronized void setRespTransport(Transport transport) {
         resp = transport;
     }
 
     /** Sets the Raft term in which this node leads, or {@link SessionHeartbeat#NOT_LEADING}. */
     public synchronized void setLeadingTerm(long raftTerm) {
         leadingTerm = raftTerm;
-        sessions.values().forEach(Session::sendIfDue);
+        sessions.values().forEach(Session::sendHeartbeatIfDue);
     }
 
     /** Keeps a session on the leader of this node's group, so that no request has to wait for it. */
     public synchronized void keepOpen(Server leader) {
-        getOrCreateSession(leader, ShardGroupTopology.OWN).sendIfDue();
+        getOrCreateSession(leader, ShardGroupTopology.OWN).sendHeartbeatIfDue();
     }
 
     /**
@@ -139,29 +139,30 @@ public final class MemberSessionClient {
      * this object's lock, so dependent actions need an executor.
      *
      * @param ownGroup the number of this node's shard group
-     * @param isRequired whether the cluster's feature level guarantees that the leader supports sessions. If false,
+     * @param supportGuaranteed whether the cluster's feature level guarantees that the leader supports sessions. If false,
      *     and the leader has never assigned an epoch, a failure yields {@link Ticket#NONE}
      */
-    public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRequired) {
+    public synchronized CompletableFuture<Ticket> requestTicket(
+            Server leader, int ownGroup, boolean supportGuaranteed) {
         Session session = getOrCreateSession(leader, ownGroup);
         // If sessions are guaranteed, disregard an earlier response that the leader does not support them.
-        session.unsupported &= !isRequired;
+        session.unsupported &= !supportGuaranteed;
         if (session.unsupported) {
             return CompletableFuture.completedFuture(Ticket.NONE);
         }
-        if (session.isConfirmed()) {
+        if (session.canIssueTicket()) {
             return CompletableFuture.completedFuture(session.issueTicket());
         }
         CompletableFuture<Ticket> ticket = new CompletableFuture<>();
         session.waiters.add(ticket);
-        session.sendIfDue();
-        return isRequired || session.epoch != NO_EPOCH ? ticket : ticket.exceptionally(_ -> Ticket.NONE);
+        session.sendHeartbeatIfDue();
+        return supportGuaranteed || session.epoch != NO_EPOCH ? ticket : ticket.exceptionally(_ -> Ticket.NONE);
     }
 
     /** Fails the tickets that wait for a former leader of a group, so that their requests need not wait for its timeout. */
-    public synchronized void leaderChanged(int group, String name) {
+    public synchronized void leaderChanged(int group, String leaderName) {
         for (Session session : sessions.values()) {
-            if (session.leader.group() == group && !session.leader.name().equals(name)) {
+            if (session.leader.group() == group && !session.leader.name().equals(leaderName)) {
                 // The failed waiters stay in the list, because the heartbeat in flight identifies its waiters by their
                 // list positions.
                 session.failWaiters();
@@ -180,7 +181,7 @@ public final class MemberSessionClient {
     /** Sends the heartbeats that are due, and lets idle sessions expire. It must be called several times a second. */
     public synchronized void tick() {
         sessions.values().removeIf(Session::updateAndCheckIdle);
-        sessions.values().forEach(Session::sendIfDue);
+        sessions.values().forEach(Session::sendHeartbeatIfDue);
     }
 
     /** The session on one leader. Guarded by the enclosing client, except for the volatile fields. */
@@ -231,7 +232,7 @@ public final class MemberSessionClient {
          * Whether a ticket can be issued at once: the session is open, the leader knows all revocations and the current
          * term, and its confirmation is recent.
          */
-        boolean isConfirmed() {
+        boolean canIssueTicket() {
             return epoch != NO_EPOCH
                     && !hasUnconfirmedChanges()
                     && nanoClock.getAsLong() - confirmedNanos < CONFIRMED_NANOS_MAX;
@@ -248,7 +249,7 @@ public final class MemberSessionClient {
         void revoke(long number) {
             synchronized (MemberSessionClient.this) {
                 pendingRevocations.add(number);
-                sendIfDue();
+                sendHeartbeatIfDue();
             }
         }
 
@@ -270,7 +271,7 @@ public final class MemberSessionClient {
                     > (fencesFormerLeaders ? LEADING_IDLE_NANOS_MAX : MemberSessionTable.TIMEOUT_NANOS);
         }
 
-        void sendIfDue() {
+        void sendHeartbeatIfDue() {
             long now = nanoClock.getAsLong();
             // Send at once for waiting tickets or unconfirmed changes. After a failure, changes alone wait for the
             // regular interval.
@@ -286,7 +287,7 @@ public final class MemberSessionClient {
             // revocations. Later waiters can depend on later revocations.
             int coveredWaiters = batch.size() == pendingRevocations.size() ? waiters.size() : 0;
             SessionHeartbeat heartbeat =
-                    new SessionHeartbeat(self, group, incarnation, epoch == NO_EPOCH, leadingTerm, batch);
+                    new SessionHeartbeat(nodeName, group, incarnation, epoch == NO_EPOCH, leadingTerm, batch);
             heartbeatInFlight = true;
             sentNanos = now;
             var _ = send(heartbeat).whenComplete((response, failure) -> {
@@ -319,10 +320,10 @@ public final class MemberSessionClient {
             confirmedTerm = heartbeat.term();
             heartbeat.revoked().forEach(pendingRevocations::remove);
             List<CompletableFuture<Ticket>> releasedWaiters =
-                    waiters.subList(0, isConfirmed() ? waiters.size() : coveredWaiters);
+                    waiters.subList(0, canIssueTicket() ? waiters.size() : coveredWaiters);
             releasedWaiters.forEach(waiter -> waiter.complete(issueTicket()));
             releasedWaiters.clear();
-            sendIfDue();
+            sendHeartbeatIfDue();
         }
 
         private void onHeartbeatFailed() {

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>A shard that this group owns is suspended while it migrates away, or while it is fenced after a restore. Requests
- * wait for it for a limited time. {@link #refusal} gives the error for shards that are not served here, such as MOVED,
+ * wait for it for a limited time. {@link #errorIfNotServed} gives the error for shards that are not served here, such as MOVED,
  * SHARD_MOVING, NO_LEADER or CROSS_SLOT.
  *
  * <p>Thread-safe. Listeners run on the thread that makes the change, and must not block.
@@ -89,7 +89,7 @@ public final class ShardGroupTopology {
     private final AtomicLongArray placementChangedNanos = new AtomicLongArray(HashSlots.SHARDS);
 
     /** The shards that are not served here; bit i is shard i. */
-    private final AtomicLong remoteShards = new AtomicLong();
+    private final AtomicLong unservedShards = new AtomicLong();
 
     private volatile String topologyRecord = "";
     private volatile int ownGroup = FIRST;
@@ -98,7 +98,7 @@ public final class ShardGroupTopology {
     private volatile int unlistedGroup;
 
     private volatile ScatterGather scatterGather = ScatterGather.NONE;
-    private volatile IntConsumer suspectListener = _ -> {};
+    private volatile IntConsumer stalenessListener = _ -> {};
 
     public ShardGroupTopology(StorageEngine engine, IntSupplier ownLevel) {
         this.engine = engine;
@@ -124,7 +124,7 @@ public final class ShardGroupTopology {
     }
 
     /** The numbers of the other groups, ascending. */
-    public List<Integer> others() {
+    public List<Integer> otherGroups() {
         return otherGroupNumbers;
     }
 
@@ -173,13 +173,13 @@ public final class ShardGroupTopology {
     }
 
     /** Whether a group is known to understand the RPCs and the data of a feature level. */
-    public boolean allows(int group, int level) {
+    public boolean supportsLevel(int group, int level) {
         return featureLevel(group) >= level;
     }
 
     /** Whether all other groups are known to understand a feature level. */
-    public boolean othersAllow(int level) {
-        return otherGroupNumbers.stream().allMatch(group -> allows(group, level));
+    public boolean otherGroupsSupportLevel(int level) {
+        return otherGroupNumbers.stream().allMatch(group -> supportsLevel(group, level));
     }
 
     /** The leader of another group; null if it is not known. */
@@ -202,23 +202,23 @@ public final class ShardGroupTopology {
      * Adds a listener for changes of the list of groups, and of another group's leader or feature level. The listener
      * must not block.
      */
-    public void onChange(Runnable listener) {
+    public void addChangeListener(Runnable listener) {
         changeListeners.add(listener);
     }
 
     /** Adds a listener that is called when the leader of another group changes. The listener must not block. */
-    public void onLeader(Consumer<Server> listener) {
+    public void addLeaderListener(Consumer<Server> listener) {
         leaderListeners.add(listener);
     }
 
     /** Signals that a request is waiting for another group, whose leader or shards may have changed. Does not block. */
-    public void suspect(int group) {
-        suspectListener.accept(group);
+    public void reportPossiblyStale(int group) {
+        stalenessListener.accept(group);
     }
 
-    /** Sets the listener of {@link #suspect}. */
-    public void onSuspect(IntConsumer listener) {
-        suspectListener = listener;
+    /** Sets the listener of {@link #reportPossiblyStale}. */
+    public void setStalenessListener(IntConsumer listener) {
+        stalenessListener = listener;
     }
 
     /**
@@ -231,7 +231,7 @@ public final class ShardGroupTopology {
         reportedPlacements.accumulateAndGet(
                 shard,
                 reported,
-                (current, next) -> current != null && current.moves() > migrationCount ? current : next);
+                (current, next) -> current != null && current.epoch() > migrationCount ? current : next);
     }
 
     /**
@@ -244,7 +244,7 @@ public final class ShardGroupTopology {
             return ownGroup;
         }
         ShardPlacement reported = reportedPlacements.get(shard);
-        return reported != null && reported.moves() >= localPlacement.moves()
+        return reported != null && reported.epoch() >= localPlacement.epoch()
                 ? reported.group()
                 : localPlacement.group();
     }
@@ -279,7 +279,7 @@ public final class ShardGroupTopology {
     public void onPlacementChange(int shard) {
         placementChangedNanos.set(shard, System.nanoTime());
         boolean isServed = engine.shard(shard).isServed();
-        remoteShards.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
+        unservedShards.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
         if (!isServed) {
             moveNotifier.notifyShardLeft(shard);
         }
@@ -299,7 +299,7 @@ public final class ShardGroupTopology {
 
     /** The shards that this node serves; bit i is shard i. */
     public long servedShards() {
-        return ~remoteShards.get();
+        return ~unservedShards.get();
     }
 
     /** Whether the leader of this group serves at least one shard. */
@@ -317,7 +317,7 @@ public final class ShardGroupTopology {
 
     /** Whether this group has a shard that it does not serve, because it is leaving or fenced. */
     public boolean isAnySuspended() {
-        for (long remaining = remoteShards.get(); remaining != 0; remaining &= remaining - 1) {
+        for (long remaining = unservedShards.get(); remaining != 0; remaining &= remaining - 1) {
             if (isSuspended(Long.numberOfTrailingZeros(remaining))) {
                 return true;
             }
@@ -332,7 +332,7 @@ public final class ShardGroupTopology {
 
     /** Whether this node serves all shards. */
     public boolean servesAll() {
-        return remoteShards.get() == 0;
+        return unservedShards.get() == 0;
     }
 
     /** Whether a shard is leaving or fenced, and requests for it should still wait until a group serves it. */
@@ -349,7 +349,7 @@ public final class ShardGroupTopology {
      * @param slot the hash slot to report in a MOVED error, if it belongs to one of the shards
      */
     @Nullable
-    public SynapException refusal(long shards, int slot) {
+    public SynapException errorIfNotServed(long shards, int slot) {
         int remoteShard = -1;
         int owner = 0;
         boolean spansGroups = false;
@@ -359,7 +359,7 @@ public final class ShardGroupTopology {
             State state = placement.state();
             // A restored copy of a group must not forward requests into the original cluster.
             if (recognition.isCopy() && !engine.shard(shard).isServed() && recognition.isCopyFor(owner(shard))) {
-                return new ShardNotServedException(shard, ErrorCode.CLUSTER_REFUSED, describeCopy());
+                return new ShardNotServedException(shard, ErrorCode.CLUSTER_REFUSED, describeRestoredCopy());
             }
             if (state == State.LEAVING) {
                 return ShardNotServedException.moving(shard);
@@ -392,7 +392,7 @@ public final class ShardGroupTopology {
      * If this node is a copy of its group, such as a backup restored at other addresses (see {@link GroupRecognition}),
      * explains that and how an operator can make it serve its data. Otherwise returns an empty string.
      */
-    public String describeCopy() {
+    public String describeRestoredCopy() {
         return recognition.isCopy() && !otherGroupNumbers.isEmpty() && isAnySuspended()
                 ? recognition.notice() + ". To serve its data, run './synap cluster take-over " + ownGroup
                         + "' on this copy, with --lost GROUP for each other group"

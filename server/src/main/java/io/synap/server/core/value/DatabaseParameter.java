@@ -15,7 +15,7 @@ public final class DatabaseParameter {
     /** @throws SynapException DB_OUT_OF_RANGE if no database has this number */
     public static int of(RequestParameters arguments) {
         long database = arguments.integer(FIELD, 0);
-        if (!FIELD.allows(database)) {
+        if (!FIELD.isInRange(database)) {
             throw new SynapException(ErrorCode.DB_OUT_OF_RANGE);
         }
         return (int) database;

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JsonObjectReader implements RequestParameters {
     private static final JsonObjectReader NONE = new JsonObjectReader(JsonNodeFactory.instance.objectNode(), null);
-    /** The maximum number of names that {@link #ignored} returns. */
-    private static final int IGNORED_MAX = 16;
+    /** The maximum number of names that {@link #unreadFieldNames} returns. */
+    private static final int UNREAD_NAMES_MAX = 16;
 
     private final JsonNode node;
     /**
@@ -52,7 +52,7 @@ public final class JsonObjectReader implements RequestParameters {
     }
 
     /**
-     * Like {@link #of}, but tracks reads, so that {@link #ignored} can list the unread fields.
+     * Like {@link #of}, but tracks reads, so that {@link #unreadFieldNames} can list the unread fields.
      *
      * @throws SynapException INVALID_ARGUMENT if the node is not an object
      */
@@ -102,12 +102,12 @@ public final class JsonObjectReader implements RequestParameters {
     }
 
     /** The fields that were never read, with names such as "config.depth" for those of nested objects. */
-    public List<String> ignored() {
+    public List<String> unreadFieldNames() {
         if (readFields == null || node.size() == 0) {
             return List.of();
         }
         Set<String> ignored = new LinkedHashSet<>();
-        for (Iterator<String> names = node.fieldNames(); names.hasNext() && ignored.size() < IGNORED_MAX; ) {
+        for (Iterator<String> names = node.fieldNames(); names.hasNext() && ignored.size() < UNREAD_NAMES_MAX; ) {
             String name = names.next();
             List<JsonObjectReader> nestedReaders = readFields.get(name);
             if (nestedReaders == null) {
@@ -115,8 +115,8 @@ public final class JsonObjectReader implements RequestParameters {
                 continue;
             }
             for (JsonObjectReader nested : nestedReaders) {
-                nested.ignored().forEach(inner -> ignored.add(shorten(name) + "." + inner));
-                if (ignored.size() >= IGNORED_MAX) {
+                nested.unreadFieldNames().forEach(inner -> ignored.add(shorten(name) + "." + inner));
+                if (ignored.size() >= UNREAD_NAMES_MAX) {
                     break;
                 }
             }
@@ -173,7 +173,7 @@ public final class JsonObjectReader implements RequestParameters {
     }
 
     /** Any JSON value, including null. The field must exist. */
-    public JsonNode any(String name) {
+    public JsonNode requireNode(String name) {
         JsonNode value = find(name);
         if (value == null) {
             throw invalid("field '" + name + "' is missing");
@@ -200,15 +200,15 @@ public final class JsonObjectReader implements RequestParameters {
 
     /** Copies a field that must exist: a string, or bytes. */
     public void text(String name, NativeByteString target) {
-        copyValue(any(name), name, target);
+        copyValue(requireNode(name), name, target);
     }
 
     /** Copies a string, or bytes. Returns false if the field is absent. */
-    public boolean textIfPresent(String name, NativeByteString target) {
+    public boolean copyTextIfPresent(String name, NativeByteString target) {
         if (!has(name)) {
             return false;
         }
-        copyValue(any(name), name, target);
+        copyValue(requireNode(name), name, target);
         return true;
     }
 
@@ -240,7 +240,7 @@ public final class JsonObjectReader implements RequestParameters {
         if (!has(name)) {
             return null;
         }
-        return text(any(name), "field '" + name + "' must be a string");
+        return text(requireNode(name), "field '" + name + "' must be a string");
     }
 
     /** A string. Bytes are allowed if they are UTF-8. */
@@ -261,7 +261,7 @@ public final class JsonObjectReader implements RequestParameters {
 
     @Override
     public long integer(String name) {
-        JsonNode value = any(name);
+        JsonNode value = requireNode(name);
         if (!value.isIntegralNumber() || !value.canConvertToLong()) {
             throw invalid("field '" + name + "' must be an integer of 64 bits");
         }
@@ -273,7 +273,7 @@ public final class JsonObjectReader implements RequestParameters {
         if (!has(name)) {
             return false;
         }
-        JsonNode value = any(name);
+        JsonNode value = requireNode(name);
         if (!value.isBoolean()) {
             throw invalid("field '" + name + "' must be true or false");
         }
@@ -293,12 +293,12 @@ public final class JsonObjectReader implements RequestParameters {
     /** An array of strings, or one string. */
     @Override
     public List<String> list(String name, int countMax) {
-        JsonNode value = any(name);
+        JsonNode value = requireNode(name);
         return value.isTextual() ? List.of(text(name)) : texts(name, countMax);
     }
 
     public JsonNode array(String name, int countMax) {
-        JsonNode value = any(name);
+        JsonNode value = requireNode(name);
         if (!value.isArray()) {
             throw invalid("field '" + name + "' must be an array");
         }
@@ -327,16 +327,16 @@ public final class JsonObjectReader implements RequestParameters {
         text(field.name(), target);
     }
 
-    public boolean textIfPresent(Field field, NativeByteString target) {
-        return textIfPresent(field.name(), target);
+    public boolean copyTextIfPresent(Field field, NativeByteString target) {
+        return copyTextIfPresent(field.name(), target);
     }
 
     public List<String> texts(Field field, int countMax) {
         return texts(field.name(), countMax);
     }
 
-    public JsonNode any(Field field) {
-        return any(field.name());
+    public JsonNode requireNode(Field field) {
+        return requireNode(field.name());
     }
 
     public @Nullable JsonNode find(Field field) {

@@ -32,7 +32,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     private static final VarHandle LONG_VIEW =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     /** Replaces an unpaired surrogate, which UTF-8 cannot encode. */
-    private static final int REPLACEMENT = 0xfffd;
+    private static final int REPLACEMENT_CHARACTER = 0xfffd;
 
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     private static final long LOW_BIT_OF_EACH_BYTE = 0x0101010101010101L;
@@ -42,7 +42,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
      * The character that follows the backslash for each byte: 0 for bytes without an escape, 'u' for other control
      * characters.
      */
-    private static final byte[] ESCAPES = escapes();
+    private static final byte[] ESCAPES = buildEscapeTable();
 
     private static final byte[] TRUE = "true".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] FALSE = "false".getBytes(StandardCharsets.US_ASCII);
@@ -150,12 +150,12 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     public JsonResultEncoder text(long address, int length) {
         writeCommaIfNeeded();
         put((byte) '"');
-        textPart(address, length);
+        writeTextPart(address, length);
         return put((byte) '"');
     }
 
     /** Writes a part of a string, without quotes. The part can start and end within a character. */
-    public void textPart(long address, int length) {
+    public void writeTextPart(long address, int length) {
         // Writes in chunks, because each chunk reserves space for worst-case escaping.
         for (int offset = 0; offset < length; offset += CHUNK_BYTES) {
             writeTextChunk(address + offset, Math.min(CHUNK_BYTES, length - offset));
@@ -194,6 +194,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         return put((byte) '"');
     }
 
+    /** Writes each byte at a native address as a number in the open array. */
     @Override
     public void octets(long address, int length) {
         // Each byte takes at most three digits and a comma.
@@ -247,6 +248,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         return raw(json);
     }
 
+    /** Writes a floating-point number, or null if it is not finite. */
     @Override
     public JsonResultEncoder fraction(double value) {
         if (!Double.isFinite(value)) {
@@ -290,10 +292,10 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         // SWAR test: the XOR turns a matching byte into 0, and each subtraction sets the high bit of a byte that is
         // below the subtracted value.
         long quotes = word ^ LOW_BIT_OF_EACH_BYTE * '"';
-        long slashes = word ^ LOW_BIT_OF_EACH_BYTE * '\\';
+        long backslashes = word ^ LOW_BIT_OF_EACH_BYTE * '\\';
         long special = (word - LOW_BIT_OF_EACH_BYTE * 0x20)
                 | (quotes - LOW_BIT_OF_EACH_BYTE)
-                | (slashes - LOW_BIT_OF_EACH_BYTE)
+                | (backslashes - LOW_BIT_OF_EACH_BYTE)
                 | word;
         return (special & HIGH_BITS) == 0;
     }
@@ -322,7 +324,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     private int writeNonAscii(String text, int index) {
         int codePoint = text.codePointAt(index);
         if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
-            codePoint = REPLACEMENT;
+            codePoint = REPLACEMENT_CHARACTER;
         }
         if (codePoint < 0x800) {
             bytes[size++] = (byte) (0xc0 | codePoint >> 6);
@@ -368,7 +370,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
                 Math.min(BYTES_MAX, Math.max(needed, bytes.length + Math.min(bytes.length, GROWTH_BYTES_MAX))));
     }
 
-    private static byte[] escapes() {
+    private static byte[] buildEscapeTable() {
         byte[] escapes = new byte[128];
         Arrays.fill(escapes, 0, 0x20, (byte) 'u');
         escapes['"'] = '"';

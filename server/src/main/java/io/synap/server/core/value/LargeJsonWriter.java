@@ -60,7 +60,7 @@ public final class LargeJsonWriter {
             }
             out.octets(slice.address(), slice.length());
         } else if (body.form() == LargeValueBody.Form.TEXT && slicer.isText()) {
-            out.textPart(slice.address(), slice.length());
+            out.writeTextPart(slice.address(), slice.length());
         } else {
             byte[] bytes = RawMemory.toArray(slice.address(), slice.length());
             out.raw(

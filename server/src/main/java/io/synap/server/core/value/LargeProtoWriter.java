@@ -31,17 +31,17 @@ public final class LargeProtoWriter {
             response = encodeEnvelope();
             envelope = response;
             ByteBuf before = Unpooled.buffer();
-            response.copyBefore(before);
-            out.raw(before);
+            response.copyBeforeGap(before);
+            out.appendRaw(before);
         }
         NativeByteString slice = slicer.next();
-        out.raw(slice.address(), slice.length());
+        out.appendRaw(slice.address(), slice.length());
         if (slicer.hasNext()) {
             return false;
         }
         ByteBuf after = Unpooled.buffer();
-        response.copyAfter(after);
-        out.raw(after);
+        response.copyAfterGap(after);
+        out.appendRaw(after);
         return true;
     }
 
@@ -51,7 +51,7 @@ public final class LargeProtoWriter {
 
     private ProtoResultEncoder encodeEnvelope() {
         boolean isText = body.form() == LargeValueBody.Form.TEXT && slicer.isText();
-        ProtoResultEncoder response = ProtoResultEncoder.forResponses(256).begin(requestId);
+        ProtoResultEncoder response = ProtoResultEncoder.forResponses(256).beginResponse(requestId);
         body.frame().before(response, isText);
         response.reserveGap(isText, body.value().length());
         body.frame().after(response, isText);

@@ -28,9 +28,9 @@ public final class NativeByteString implements NativeRange {
 
     /** Sets the length and returns the address, where the caller writes the content. */
     public long reserve(int bytes) {
-        buffer.shrinkTo(Math.max(RETAINED_BYTES_MAX, bytes));
+        buffer.releaseIfLargerThan(Math.max(RETAINED_BYTES_MAX, bytes));
         length = bytes;
-        return buffer.ensure(bytes, 0);
+        return buffer.ensureCapacity(bytes, 0);
     }
 
     public NativeByteString set(byte[] content) {

@@ -31,7 +31,7 @@ final class ProtoArgumentParser {
      */
     ObjectNode parsePayload() {
         ObjectNode payload = NODES.objectNode();
-        while (in.find(ProtobufTags.REQUEST_PAYLOAD)) {
+        while (in.skipToField(ProtobufTags.REQUEST_PAYLOAD)) {
             readEntry(payload, 1);
         }
         return payload;
@@ -39,25 +39,25 @@ final class ProtoArgumentParser {
 
     /** Reads one entry of a map into an object. */
     private void readEntry(ObjectNode object, int depth) {
-        int outerLimit = in.enter(in.readLength());
+        int outerLimit = in.enterMessage(in.readLength());
         String name = "";
         JsonNode value = NODES.nullNode();
         while (in.hasMore()) {
             int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.NAME -> name = in.readName();
+                case ProtobufTags.NAME -> name = in.readCachedString();
                 case ProtobufTags.VALUE -> value = readValue(depth);
-                default -> in.skip(tag);
+                default -> in.skipField(tag);
             }
         }
-        in.leave(outerLimit);
+        in.leaveMessage(outerLimit);
         if (object.replace(name, value) != null) {
             throw ProtoFrame.malformed("a name comes twice in an object");
         }
     }
 
     private JsonNode readValue(int depth) {
-        int outerLimit = in.enter(in.readLength());
+        int outerLimit = in.enterMessage(in.readLength());
         JsonNode value = NODES.nullNode();
         while (in.hasMore()) {
             int tag = in.readTag();
@@ -71,30 +71,30 @@ final class ProtoArgumentParser {
                 case ProtobufTags.LIST -> value = readList(nextDepth(depth));
                 case ProtobufTags.JSON ->
                     value = BoundedJsonParser.read(in.readString().getBytes(StandardCharsets.UTF_8));
-                default -> in.skip(tag);
+                default -> in.skipField(tag);
             }
         }
-        in.leave(outerLimit);
+        in.leaveMessage(outerLimit);
         return value;
     }
 
     private ObjectNode readObject(int depth) {
-        int outerLimit = in.enter(in.readLength());
+        int outerLimit = in.enterMessage(in.readLength());
         ObjectNode object = NODES.objectNode();
-        while (in.find(ProtobufTags.ELEMENT)) {
+        while (in.skipToField(ProtobufTags.ELEMENT)) {
             readEntry(object, depth);
         }
-        in.leave(outerLimit);
+        in.leaveMessage(outerLimit);
         return object;
     }
 
     private ArrayNode readList(int depth) {
-        int outerLimit = in.enter(in.readLength());
+        int outerLimit = in.enterMessage(in.readLength());
         ArrayNode list = NODES.arrayNode();
-        while (in.find(ProtobufTags.ELEMENT)) {
+        while (in.skipToField(ProtobufTags.ELEMENT)) {
             list.add(readValue(depth));
         }
-        in.leave(outerLimit);
+        in.leaveMessage(outerLimit);
         return list;
     }
 

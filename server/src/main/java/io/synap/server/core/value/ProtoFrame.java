@@ -44,16 +44,16 @@ public record ProtoFrame(List<ProtoRequest> requests, IdempotencySessionId sessi
                 if (requests.size() == REQUESTS_MAX) {
                     throw malformed("it has more than " + REQUESTS_MAX + " requests");
                 }
-                int outerLimit = in.enter(in.readLength());
+                int outerLimit = in.enterMessage(in.readLength());
                 int begin = in.position();
-                in.leave(outerLimit);
+                in.leaveMessage(outerLimit);
                 requests.add(new ProtoRequest(frame, begin, in.position()));
             } else if (tag == ProtobufTags.FRAME_SESSION) {
                 session = id(in.readBytes(), "a session");
             } else if (tag == ProtobufTags.FRAME_ANSWERED_BELOW) {
                 answeredBelow = in.readVarint();
             } else {
-                in.skip(tag);
+                in.skipField(tag);
             }
         }
         if (frame.length > LAZY_PARSE_BYTES_MAX) {

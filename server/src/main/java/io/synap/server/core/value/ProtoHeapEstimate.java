@@ -28,7 +28,7 @@ final class ProtoHeapEstimate {
         ProtobufReader requests = new ProtobufReader(frame, 0, frame.length, ProtoFrame.POLICY);
         long sum = frame.length;
         try {
-            while (requests.find(ProtobufTags.FRAME_REQUEST)) {
+            while (requests.skipToField(ProtobufTags.FRAME_REQUEST)) {
                 sum += REQUEST_BYTES + new ProtoHeapEstimate(requests.readMessage()).estimateArguments();
             }
         } catch (SynapException e) {
@@ -51,13 +51,13 @@ final class ProtoHeapEstimate {
 
     /** Scans a message whose fields with this tag are map entries or values. */
     private void scanMessage(int fieldTag, boolean areMapEntries) {
-        int outerLimit = in.enter(in.readLength());
+        int outerLimit = in.enterMessage(in.readLength());
         scanFields(fieldTag, areMapEntries);
-        in.leave(outerLimit);
+        in.leaveMessage(outerLimit);
     }
 
     private void scanFields(int fieldTag, boolean areMapEntries) {
-        while (in.find(fieldTag)) {
+        while (in.skipToField(fieldTag)) {
             if (areMapEntries) {
                 bytes += ENTRY_BYTES;
                 scanMessage(ProtobufTags.VALUE, /* areMapEntries= */ false);
@@ -72,7 +72,7 @@ final class ProtoHeapEstimate {
             throw ProtoFrame.malformed("it is nested too deep");
         }
         bytes += VALUE_BYTES;
-        int outerLimit = in.enter(in.readLength());
+        int outerLimit = in.enterMessage(in.readLength());
         while (in.hasMore()) {
             int tag = in.readTag();
             if (tag == ProtobufTags.OBJECT || tag == ProtobufTags.LIST) {
@@ -82,10 +82,10 @@ final class ProtoHeapEstimate {
                 bytes += JsonHeapEstimate.bytesOf(in.readBytes());
             } else {
                 bytes += tag == ProtobufTags.TEXT || tag == ProtobufTags.OCTETS ? TEXT_BYTES : 0;
-                in.skip(tag);
+                in.skipField(tag);
             }
         }
-        in.leave(outerLimit);
+        in.leaveMessage(outerLimit);
         depth--;
     }
 }

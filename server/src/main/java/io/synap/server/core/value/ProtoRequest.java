@@ -40,15 +40,15 @@ public final class ProtoRequest {
             int tag = in.readTag();
             switch (tag) {
                 case ProtobufTags.REQUEST_ID -> parsedId = in.readVarint();
-                case ProtobufTags.REQUEST_COMMAND -> parsedCommand = in.readName();
+                case ProtobufTags.REQUEST_COMMAND -> parsedCommand = in.readCachedString();
                 case ProtobufTags.REQUEST_NUMBER -> parsedNumber = in.readVarint();
                 case ProtobufTags.REQUEST_TRACEPARENT -> parsedTraceparent = in.readString();
-                case ProtobufTags.REQUEST_DURABILITY -> parsedDurability = in.readName();
+                case ProtobufTags.REQUEST_DURABILITY -> parsedDurability = in.readCachedString();
                 case ProtobufTags.REQUEST_REPLICAS -> parsedReplicas = in.readVarint();
                 case ProtobufTags.REQUEST_REPLICAS_TIMEOUT -> parsedTimeoutMillis = in.readVarint();
                 case ProtobufTags.REQUEST_ATTEMPT -> attempt = in.readVarint();
                 case ProtobufTags.REQUEST_RETRY_ID -> retryId = ProtoFrame.id(in.readBytes(), "a retry ID");
-                default -> in.skip(tag);
+                default -> in.skipField(tag);
             }
         }
         id = parsedId;

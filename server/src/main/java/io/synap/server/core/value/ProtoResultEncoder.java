@@ -57,7 +57,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
      * Whether the buffer holds the payload of a successful response, so that the response header for {@link #id} is
      * prepended when it is copied out.
      */
-    private boolean isPayload;
+    private boolean needsResponseHeader;
 
     private long id;
 
@@ -79,7 +79,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         copy.containerStack = containerStack.clone();
         copy.depth = depth;
         copy.name = name;
-        copy.isPayload = isPayload;
+        copy.needsResponseHeader = needsResponseHeader;
         copy.id = id;
         copy.gapOffset = gapOffset;
         copy.gapBytes = gapBytes;
@@ -97,18 +97,18 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     }
 
     /** Starts a successful response. The next value written is the request's result. */
-    public ProtoResultEncoder begin(long requestId) {
-        isPayload = true;
+    public ProtoResultEncoder beginResponse(long requestId) {
+        needsResponseHeader = true;
         id = requestId;
         return this;
     }
 
     /** Writes an error reply. Removes what was written before. */
-    public void fail(long requestId, ErrorCode code, String detail) {
+    public void replaceWithError(long requestId, ErrorCode code, String detail) {
         clear();
         ByteBuf response = Unpooled.buffer(128);
         ProtoFrameCodec.writeError(response, requestId, code.name(), detail);
-        raw(response);
+        appendRaw(response);
     }
 
     /**
@@ -116,7 +116,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
      * in its text instead.
      */
     public void addReplicaAcks(int count) {
-        if (isPayload) {
+        if (needsResponseHeader) {
             ensureCapacity(1 + VARINT_BYTES_MAX);
             put(ProtobufTags.ANSWER_REPLICAS);
             writeVarint(count);
@@ -124,7 +124,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     }
 
     /** Appends bytes that are already encoded. */
-    void raw(ByteBuf content) {
+    void appendRaw(ByteBuf content) {
         int length = content.readableBytes();
         ensureCapacity(length);
         content.readBytes(bytes, size, length);
@@ -132,7 +132,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     }
 
     /** Appends bytes from native memory unchanged. */
-    void raw(long address, int length) {
+    void appendRaw(long address, int length) {
         ensureCapacity(length);
         RawMemory.copy(address, bytes, size, length);
         size += length;
@@ -140,21 +140,22 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public void copyTo(ByteBuf target) {
-        if (isPayload) {
+        if (needsResponseHeader) {
             ProtoFrameCodec.writeResponseHeader(target, id, size);
         }
         target.writeBytes(bytes, 0, size);
     }
 
+    /** Returns the number of bytes that {@link #copyTo} writes, including any response header. */
     @Override
     public int copiedBytes() {
-        return isPayload ? ProtoFrameCodec.responseBytes(id, size) : size;
+        return needsResponseHeader ? ProtoFrameCodec.responseBytes(id, size) : size;
     }
 
     @Override
     public void clear() {
         size = 0;
-        isPayload = false;
+        needsResponseHeader = false;
         depth = 0;
         name = null;
         gapOffset = -1;
@@ -250,6 +251,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         return writeLengthDelimited(ProtobufTags.TEXT, address, length);
     }
 
+    /** Writes a bytes value. Protobuf needs no Base64 encoding, unlike the JSON encoder of the same interface. */
     @Override
     public ProtoResultEncoder base64(byte[] content) {
         return writeLengthDelimited(ProtobufTags.OCTETS, content);
@@ -273,7 +275,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
             bytes[typeOffset] = (byte) ProtobufTags.OCTETS;
         }
         if (bytes[typeOffset] == ProtobufTags.OCTETS) {
-            raw(address, length);
+            appendRaw(address, length);
             return;
         }
         for (int i = 0; i < length; i++) {
@@ -329,27 +331,27 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     }
 
     /**
-     * Leaves out a large value, whose bytes are sent separately, between {@link #copyBefore} and {@link #copyAfter}.
+     * Leaves out a large value, whose bytes are sent separately, between {@link #copyBeforeGap} and {@link #copyAfterGap}.
      * All lengths include it. There can be only one.
      */
-    ProtoResultEncoder reserveGap(boolean text, int length) {
+    ProtoResultEncoder reserveGap(boolean isText, int length) {
         if (gapOffset >= 0) {
             throw new IllegalStateException("two large values in one reply");
         }
-        writeContentHeader(text ? ProtobufTags.TEXT : ProtobufTags.OCTETS, length);
+        writeContentHeader(isText ? ProtobufTags.TEXT : ProtobufTags.OCTETS, length);
         gapOffset = size;
         gapBytes = length;
         return this;
     }
 
     /** Appends the content before the large value. */
-    void copyBefore(ByteBuf target) {
+    void copyBeforeGap(ByteBuf target) {
         ProtoFrameCodec.writeResponseHeader(target, id, Math.addExact(size, gapBytes));
         target.writeBytes(bytes, 0, gapOffset);
     }
 
     /** Appends the content after the large value. */
-    void copyAfter(ByteBuf target) {
+    void copyAfterGap(ByteBuf target) {
         target.writeBytes(bytes, gapOffset, size - gapOffset);
     }
 
@@ -363,7 +365,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     private ProtoResultEncoder writeLengthDelimited(int typeTag, long address, int length) {
         writeContentHeader(typeTag, length);
-        raw(address, length);
+        appendRaw(address, length);
         return this;
     }
 

@@ -29,7 +29,7 @@ public final class ValueJsonCodec {
         JsonNode value = fields.find("value");
         if (encoded == null) {
             // If the field is missing, any() throws the error for it.
-            read(value == null ? fields.any("value") : value, target);
+            read(value == null ? fields.requireNode("value") : value, target);
             return;
         }
         if (value != null) {

@@ -82,13 +82,13 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
      * @param duplicateWindowMillis how long duplicates of an event are counted before they are written
      */
     public RoomAuditLog(DataNode node, String room, long eventsMax, long duplicateWindowMillis) {
-        node.reserveRoom(room.getBytes(StandardCharsets.UTF_8));
+        node.reserveAuditRoom(room.getBytes(StandardCharsets.UTF_8));
         this.node = node;
-        this.appender = new AuditEventAppender(node.newAccess(), room, eventsMax, EVENT_BYTES_MAX);
+        this.appender = new AuditEventAppender(node.newAccessor(), room, eventsMax, EVENT_BYTES_MAX);
         this.duplicateWindowNanos = TimeUnit.MILLISECONDS.toNanos(duplicateWindowMillis);
         thread = Thread.ofPlatform().name("synap-audit").daemon().unstarted(this::run);
         thread.start();
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         if (leaderTracker != null) {
             leaderTracker.links().asLeader().setHandler(MemberLink.Kind.AUDIT, this::recordFromMember);
         }
@@ -113,7 +113,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
      */
     public void connect(ShardGroupRpcClient rpcClient) {
         groupRpcClient = rpcClient;
-        rpcClient.on(RPC_NAME, in -> {
+        rpcClient.registerHandler(RPC_NAME, in -> {
             appender.write(AuditEvent.read(in), in.readLong(), in.readLong());
             rpcClient.awaitCommitted();
             return Body.NONE;
@@ -157,7 +157,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     }
 
     private void process(AuditEvent event) throws InterruptedException {
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         MemberLink link = leaderTracker == null ? null : leaderTracker.links().toLeader();
         if (link != null && link.isWritable()) {
             InterestReceiver.send(link, MemberLink.Kind.AUDIT, event::writeTo);

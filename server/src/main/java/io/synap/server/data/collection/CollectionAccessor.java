@@ -41,7 +41,7 @@ public final class CollectionAccessor {
     /** Wraps a handler in a shard transaction that locks the keys in the arguments 1 to {@code lastKey}. */
     public static RespCommandHandler locked(int lastKey, RespCommandHandler handler) {
         return request -> {
-            request.access().begin(request.shardsOf(1, lastKey));
+            request.access().begin(request.shardMaskOf(1, lastKey));
             try {
                 handler.execute(request);
             } finally {
@@ -56,7 +56,7 @@ public final class CollectionAccessor {
      * called again later.
      */
     public static boolean hasLogSpace(RespCommandContext request) {
-        return request.hasLogSpace(LARGE_RECORD_BYTES);
+        return request.ensureLogSpaceOrPostpone(LARGE_RECORD_BYTES);
     }
 
     /**
@@ -66,7 +66,7 @@ public final class CollectionAccessor {
      * @throws SynapException WRONG_TYPE
      */
     public CollectionCursor open(RespCommandContext request, int keyIndex, ValueType type) {
-        int shard = HashSlots.shardOf(request.key(keyIndex), request.length(keyIndex));
+        int shard = HashSlots.shardOf(request.checkedKeyAddress(keyIndex), request.length(keyIndex));
         return openAt(
                 request.access(),
                 shard,
@@ -88,7 +88,7 @@ public final class CollectionAccessor {
      * miss.
      */
     public CollectionCursor read(RespCommandContext request, int keyIndex, ValueType type) {
-        int shard = HashSlots.shardOf(request.key(keyIndex), request.length(keyIndex));
+        int shard = HashSlots.shardOf(request.checkedKeyAddress(keyIndex), request.length(keyIndex));
         long entry = request.access().findLocked(shard, request.address(keyIndex), request.length(keyIndex), type);
         if (entry == 0) {
             request.recordMiss();
@@ -110,7 +110,7 @@ public final class CollectionAccessor {
 
     /** Executes {@code key member…}: removes the members, and replies with how many there were. */
     public void remove(RespCommandContext request, ValueType type, KeyspaceEventType event) {
-        writer.remove(type, request.key(1), request.length(1));
+        writer.beginRemove(type, request.checkedKeyAddress(1), request.length(1));
         request.reply()
                 .integer(write(request, event, addMembersAndEnd(request, 2)).number());
     }
@@ -126,7 +126,7 @@ public final class CollectionAccessor {
      * @throws SynapException if it is rejected
      */
     public static OperationOutcome write(RespCommandContext request, KeyspaceEventType event, long operation) {
-        request.access().event(event);
+        request.access().setNextEventType(event);
         OperationOutcome outcome = request.access().write(operation, ShardAccessor.noSink());
         OperationOutcomes.checked(outcome);
         return outcome;

@@ -38,7 +38,7 @@ public final class CollectionReplacement implements AutoCloseable {
      * The destination key and the type of its collection.
      *
      * @param deadline the key's expiry time; 0 for none
-     * @param options the option flags of {@link CollectionOperationWriter#replace}
+     * @param options the option flags of {@link CollectionOperationWriter#beginReplace}
      */
     public record Target(int database, NativeRange key, ValueType type, int options, long deadline) {}
 
@@ -91,7 +91,7 @@ public final class CollectionReplacement implements AutoCloseable {
     /** Appends the next items to the operation, and returns the address of the encoded chunk. */
     private long encodeNextChunk() {
         NativeRange key = target.key();
-        var _ = writer.replace(target.type(), key.address(), key.length(), target.options(), target.deadline());
+        var _ = writer.beginReplace(target.type(), key.address(), key.length(), target.options(), target.deadline());
         long end = Math.min(count, addedItems + ResumableCommand.ITEMS_PER_STEP);
         for (; addedItems < end && writer.itemBytes() < CHUNK_BYTES; addedItems++) {
             items.addNext(writer);
@@ -132,7 +132,7 @@ public final class CollectionReplacement implements AutoCloseable {
      */
     public void write(LongConsumer write) {
         long encoded = operation.build();
-        accessor.transaction().borrow(encoded, EncodedOperation.length(encoded));
+        accessor.transaction().setZeroCopyRange(encoded, EncodedOperation.length(encoded));
         if (staged == null) {
             write.accept(encoded);
         } else {

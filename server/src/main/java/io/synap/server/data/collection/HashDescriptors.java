@@ -22,11 +22,12 @@ public final class HashDescriptors {
     static final CommandSpec HSETNX = ALL.write("hash.setnx", "Sets a field that does not exist.")
             .redisOnly("HSETNX", 4, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec HDEL = ALL.write("hash.del", "Removes fields.").redisOnly("HDEL", -3, KeySpec.ONE, FAST);
-    static final CommandSpec HGETDEL = ALL.take("hash.getdel", "Returns the values of fields and removes them.")
+    static final CommandSpec HGETDEL = ALL.writeReturningData(
+                    "hash.getdel", "Returns the values of fields and removes them.")
             .redisOnly("HGETDEL", -5, KeySpec.ONE, FAST);
-    static final CommandSpec HINCRBY = ALL.modify("hash.incrby", "Adds an integer to the value of a field.")
+    static final CommandSpec HINCRBY = ALL.readWrite("hash.incrby", "Adds an integer to the value of a field.")
             .redisOnly("HINCRBY", 4, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec HINCRBYFLOAT = ALL.modify(
+    static final CommandSpec HINCRBYFLOAT = ALL.readWrite(
                     "hash.incrbyfloat", "Adds a decimal number to the value of a field.")
             .redisOnly("HINCRBYFLOAT", 4, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec HGET =
@@ -70,7 +71,7 @@ public final class HashDescriptors {
             .redisOnly("HEXPIRETIME", -5, KeySpec.ONE, FAST);
     static final CommandSpec HPEXPIRETIME = ALL.read("hash.pexpiretime", "Returns when fields expire, in milliseconds.")
             .redisOnly("HPEXPIRETIME", -5, KeySpec.ONE, FAST);
-    static final CommandSpec HGETEX = ALL.take(
+    static final CommandSpec HGETEX = ALL.writeReturningData(
                     "hash.getex", "Returns the values of fields and changes when they expire.")
             .redisOnly("HGETEX", -5, KeySpec.ONE, FAST);
     static final CommandSpec HSETEX = ALL.write("hash.setex", "Sets fields and when they expire, if a condition holds.")

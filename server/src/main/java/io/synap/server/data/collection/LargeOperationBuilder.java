@@ -60,14 +60,14 @@ final class LargeOperationBuilder implements AutoCloseable {
     /** Returns the address of the operation, with the items of all appended chunks. */
     long build() {
         EncodedOperation.setValueLength(
-                bufferAddress, (int) (bufferAddress + usedBytes - EncodedOperation.value(bufferAddress)));
+                bufferAddress, (int) (bufferAddress + usedBytes - EncodedOperation.valueAddress(bufferAddress)));
         return bufferAddress;
     }
 
     private void flushChunk() {
         append(writer.end());
         // Starts the next chunk with a dummy header, because only its items are copied.
-        var _ = writer.put(ValueType.LIST, /* key= */ 0, /* keyLength= */ 0, /* options= */ 0);
+        var _ = writer.beginPut(ValueType.LIST, /* keyAddress= */ 0, /* keyLength= */ 0, /* options= */ 0);
     }
 
     /**
@@ -76,7 +76,8 @@ final class LargeOperationBuilder implements AutoCloseable {
      * @throws SynapException LIMIT_REACHED
      */
     void append(long chunk) {
-        long from = usedBytes == 0 ? chunk : EncodedOperation.value(chunk) + CollectionOperationWriter.HEAD_BYTES;
+        long from =
+                usedBytes == 0 ? chunk : EncodedOperation.valueAddress(chunk) + CollectionOperationWriter.HEAD_BYTES;
         long length = chunk + EncodedOperation.length(chunk) - from;
         limit.check(usedBytes + length, "the members that the command stores or removes");
         if (usedBytes + length > capacity) {

@@ -24,16 +24,19 @@ public final class ListDescriptors {
             .redisOnly("LPUSHX", -3, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec RPUSHX = ALL.write("list.rpushx", "Adds elements at the tail of a list that exists.")
             .redisOnly("RPUSHX", -3, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec LPOP = ALL.take("list.lpop", "Removes elements from the head and returns them.")
+    static final CommandSpec LPOP = ALL.writeReturningData(
+                    "list.lpop", "Removes elements from the head and returns them.")
             .redisOnly("LPOP", -2, KeySpec.ONE, FAST);
-    static final CommandSpec RPOP = ALL.take("list.rpop", "Removes elements from the tail and returns them.")
+    static final CommandSpec RPOP = ALL.writeReturningData(
+                    "list.rpop", "Removes elements from the tail and returns them.")
             .redisOnly("RPOP", -2, KeySpec.ONE, FAST);
-    static final CommandSpec LMPOP = ALL.take("list.mpop", "Pops elements from the first list that has any.")
-            .redisOnly("LMPOP", -4, KeySpec.NONE.counted(1));
-    static final CommandSpec LMOVE = ALL.take(
+    static final CommandSpec LMPOP = ALL.writeReturningData(
+                    "list.mpop", "Pops elements from the first list that has any.")
+            .redisOnly("LMPOP", -4, KeySpec.NONE.withNumKeysAt(1));
+    static final CommandSpec LMOVE = ALL.writeReturningData(
                     "list.move", "Moves an element from an end of a list to an end of another.")
             .redisOnly("LMOVE", 5, KeySpec.TWO, DENYOOM);
-    static final CommandSpec RPOPLPUSH = ALL.take(
+    static final CommandSpec RPOPLPUSH = ALL.writeReturningData(
                     "list.rpoplpush", "Moves the last element of a list to the head of another.")
             .redisOnly("RPOPLPUSH", 3, KeySpec.TWO, DENYOOM);
     static final CommandSpec LLEN =
@@ -52,16 +55,19 @@ public final class ListDescriptors {
             ALL.write("list.rem", "Removes equal elements.").redisOnly("LREM", 4, KeySpec.ONE);
     static final CommandSpec LTRIM = ALL.write("list.trim", "Keeps only the elements between two indexes.")
             .redisOnly("LTRIM", 4, KeySpec.ONE);
-    static final CommandSpec BLPOP = ALL.take("list.blpop", "Pops the first element of a list, or waits for one.")
+    static final CommandSpec BLPOP = ALL.writeReturningData(
+                    "list.blpop", "Pops the first element of a list, or waits for one.")
             .redisOnly("BLPOP", -3, KeySpec.ALL_BUT_LAST, BLOCKING);
-    static final CommandSpec BRPOP = ALL.take("list.brpop", "Pops the last element of a list, or waits for one.")
+    static final CommandSpec BRPOP = ALL.writeReturningData(
+                    "list.brpop", "Pops the last element of a list, or waits for one.")
             .redisOnly("BRPOP", -3, KeySpec.ALL_BUT_LAST, BLOCKING);
-    static final CommandSpec BLMPOP = ALL.take(
+    static final CommandSpec BLMPOP = ALL.writeReturningData(
                     "list.bmpop", "Pops elements from the first list that has any, or waits for one.")
-            .redisOnly("BLMPOP", -5, KeySpec.NONE.counted(2), BLOCKING);
-    static final CommandSpec BLMOVE = ALL.take("list.bmove", "Moves an element to another list, or waits for one.")
+            .redisOnly("BLMPOP", -5, KeySpec.NONE.withNumKeysAt(2), BLOCKING);
+    static final CommandSpec BLMOVE = ALL.writeReturningData(
+                    "list.bmove", "Moves an element to another list, or waits for one.")
             .redisOnly("BLMOVE", 6, KeySpec.TWO, DENYOOM, BLOCKING);
-    static final CommandSpec BRPOPLPUSH = ALL.take(
+    static final CommandSpec BRPOPLPUSH = ALL.writeReturningData(
                     "list.brpoplpush", "Moves the last element to the head of another list, or waits for one.")
             .redisOnly("BRPOPLPUSH", 4, KeySpec.TWO, DENYOOM, BLOCKING);
 

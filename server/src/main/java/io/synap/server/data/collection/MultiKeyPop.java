@@ -60,7 +60,7 @@ public final class MultiKeyPop {
             int last,
             long timeoutMillis,
             Pop pop) {
-        request.access().begin(request.shardsOf(first, last));
+        request.access().begin(request.shardMaskOf(first, last));
         try {
             for (int keyIndex = first; keyIndex <= last; keyIndex++) {
                 long entry = findEntry(request, type, first, keyIndex);
@@ -75,7 +75,7 @@ public final class MultiKeyPop {
         if (timeoutMillis == NO_WAIT) {
             request.reply().nullArray();
         } else {
-            request.block(type, first, last, timeoutMillis);
+            request.blockOnKeys(type, first, last, timeoutMillis);
         }
     }
 
@@ -92,9 +92,9 @@ public final class MultiKeyPop {
     static long findEntry(RespCommandContext request, ValueType type, int firstKey, int keyIndex) {
         BlockedClientRegistry.Waiter waiter = request.waiter();
         if (waiter == null) {
-            return request.access().findLocked(request.key(keyIndex), request.length(keyIndex), type);
+            return request.access().findLocked(request.checkedKeyAddress(keyIndex), request.length(keyIndex), type);
         }
-        long entry = request.access().findLocked(request.key(keyIndex), request.length(keyIndex));
-        return entry != 0 && KeyValueEntry.type(entry) == type && waiter.isFirst(keyIndex - firstKey) ? entry : 0;
+        long entry = request.access().findLocked(request.checkedKeyAddress(keyIndex), request.length(keyIndex));
+        return entry != 0 && KeyValueEntry.type(entry) == type && waiter.isAtHead(keyIndex - firstKey) ? entry : 0;
     }
 }

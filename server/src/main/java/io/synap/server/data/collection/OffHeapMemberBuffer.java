@@ -129,7 +129,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
                     || ((int) (slotValue >> Integer.SIZE) == hash
                             && length >= 0
                             && length(member) == length
-                            && RawMemory.same(member, address, length))) {
+                            && RawMemory.contentEquals(member, address, length))) {
                 return slot;
             }
         }
@@ -239,7 +239,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     public void replyAndClose(RespCommandContext request, Format format) {
         StreamedMembers streamed = new StreamedMembers(this, format);
         if (dataBytes > RangeReplyWriter.LOCKED_BYTES_MAX) {
-            request.stream(streamed);
+            request.streamReplyElements(streamed);
         } else {
             streamed.writeAll(request.reply());
         }

@@ -42,7 +42,8 @@ public final class RangeReplyWriter {
         for (long written = 0; hasMore; ) {
             if (written == LOCKED_ITEMS_MAX || reply.bytes() > bytesMax) {
                 long next = items.rank();
-                request.stream(new RemainingItems(items.retain(), next, count - written, backwards, itemWriter));
+                request.streamReplyElements(
+                        new RemainingItems(items.retain(), next, count - written, backwards, itemWriter));
                 return;
             }
             itemWriter.write(items, reply);

@@ -65,7 +65,7 @@ public final class RespCollectionScanCommand {
                 }
             } else if (hasValue && request.is(i, "MATCH")) {
                 i++;
-                pattern = Glob.forScan(request.arguments().bytes(i));
+                pattern = Glob.withComplexityLimit(request.arguments().bytes(i));
             } else if (!membersOnlyOption.isEmpty() && request.is(i, membersOnlyOption)) {
                 withPairs = false;
             } else {

@@ -76,7 +76,8 @@ final class RespHashCommands {
         if (request.count() % 2 != 0) {
             throw request.arityError();
         }
-        CollectionOperationWriter writer = collections.writer().put(HASH, request.key(1), request.length(1), options);
+        CollectionOperationWriter writer =
+                collections.writer().beginPut(HASH, request.checkedKeyAddress(1), request.length(1), options);
         return write(request, KeyspaceEventType.HSET, addPairsAndEnd(request, 2, writer))
                 .number();
     }
@@ -136,7 +137,7 @@ final class RespHashCommands {
         if (((base ^ sum) & (delta ^ sum)) < 0) {
             throw new SynapException(ErrorCode.OVERFLOW);
         }
-        RespText.putLong(numberText.reserve(RespText.length(sum)), sum);
+        RespText.putLong(numberText.reserve(RespText.decimalLength(sum)), sum);
         putNumber(request, KeyspaceEventType.HINCRBY);
         request.reply().integer(sum);
     }
@@ -167,7 +168,8 @@ final class RespHashCommands {
     private void putNumber(RespCommandContext request, KeyspaceEventType event) {
         CollectionOperationWriter writer = collections
                 .writer()
-                .put(HASH, request.key(1), request.length(1), CollectionOperationWriter.KEEP_DEADLINES)
+                .beginPut(
+                        HASH, request.checkedKeyAddress(1), request.length(1), CollectionOperationWriter.KEEP_DEADLINES)
                 .member(request.address(2), request.length(2))
                 .value(numberText.address(), numberText.length());
         write(request, event, writer.end());

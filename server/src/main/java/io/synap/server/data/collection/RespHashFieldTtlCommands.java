@@ -143,15 +143,15 @@ final class RespHashFieldTtlCommands {
     /** Parses a time argument to a deadline on the state machine's clock. */
     private static long parseDeadline(RespCommandContext request, int index, Option timeOption) {
         long number = request.integer(index);
-        long factor = timeOption == Option.EX || timeOption == Option.EXAT ? 1000 : 1;
+        long millisPerUnit = timeOption == Option.EX || timeOption == Option.EXAT ? 1000 : 1;
         long base = timeOption == Option.EX || timeOption == Option.PX
                 ? request.access().now()
                 : 0;
-        if (number < 0 || number > (Long.MAX_VALUE - base) / factor) {
+        if (number < 0 || number > (Long.MAX_VALUE - base) / millisPerUnit) {
             throw request.invalidExpireError();
         }
         // A base of 0 means an absolute time, which is converted from the wall clock.
-        return base == 0 ? request.access().ofWall(number * factor) : base + number * factor;
+        return base == 0 ? request.access().ofWall(number * millisPerUnit) : base + number * millisPerUnit;
     }
 
     /** Parses NX, XX, GT and LT into {@link #options}, and returns the index of FIELDS. */
@@ -174,21 +174,22 @@ final class RespHashFieldTtlCommands {
         return end;
     }
 
-    private void expire(RespCommandContext request, Option timeUnit) {
+    private void expire(RespCommandContext request, Option timeFormat) {
         int firstFieldIndex = parseFieldsClause(request, parseConditions(request), 1);
-        long deadline = parseDeadline(request, 2, timeUnit);
-        boolean removes = deadline <= request.access().now();
-        updateDeadlines(
+        long deadline = parseDeadline(request, 2, timeFormat);
+        boolean isPastDeadline = deadline <= request.access().now();
+        replyAndUpdateDeadlines(
                 request,
                 collections.open(request, 1, HASH),
                 firstFieldIndex,
                 deadline,
                 eventFor(request, deadline),
                 (hash, oldDeadline) -> {
-                    boolean changes = oldDeadline != ABSENT && meetsConditions(oldDeadline, deadline);
+                    boolean updatesField = oldDeadline != ABSENT && meetsConditions(oldDeadline, deadline);
                     // The reply is 0 if the condition is not met, and 1 if the TTL is set.
-                    request.reply().integer(oldDeadline == ABSENT ? ABSENT : !changes ? 0 : removes ? REMOVED : 1);
-                    return changes;
+                    request.reply()
+                            .integer(oldDeadline == ABSENT ? ABSENT : !updatesField ? 0 : isPastDeadline ? REMOVED : 1);
+                    return updatesField;
                 });
     }
 
@@ -209,7 +210,7 @@ final class RespHashFieldTtlCommands {
 
     private void persist(RespCommandContext request) {
         int firstFieldIndex = parseFieldsClause(request, 2, 1);
-        updateDeadlines(
+        replyAndUpdateDeadlines(
                 request,
                 collections.open(request, 1, HASH),
                 firstFieldIndex,
@@ -224,7 +225,7 @@ final class RespHashFieldTtlCommands {
     private void getAndRemove(RespCommandContext request) {
         int firstFieldIndex = parseFieldsClause(request, 2, 1);
         // The deadline 1 is in the past, so it removes the fields.
-        updateDeadlines(
+        replyAndUpdateDeadlines(
                 request,
                 collections.open(request, 1, HASH),
                 firstFieldIndex,
@@ -238,7 +239,7 @@ final class RespHashFieldTtlCommands {
         // Without an option, HGETEX only reads. With PERSIST, the deadline 0 removes the TTLs.
         CollectionCursor hashCursor = collections.read(request, 1, HASH);
         long deadline = timeIndex == 0 ? 0 : parseDeadline(request, timeIndex, timeOption);
-        updateDeadlines(
+        replyAndUpdateDeadlines(
                 request,
                 hashCursor,
                 firstFieldIndex,
@@ -260,36 +261,36 @@ final class RespHashFieldTtlCommands {
     /** Writes the result for one field, and returns whether it gets the deadline. */
     private interface FieldHandler {
         /** @param oldDeadline the field's current deadline; 0 for none, or ABSENT */
-        boolean handle(CollectionCursor hash, long oldDeadline);
+        boolean replyAndSelect(CollectionCursor hash, long oldDeadline);
     }
 
     /**
      * Replies for each field, and sets the deadline of those that the handler selects. A past deadline removes the
      * field. A field that is named twice has the updated deadline the second time.
      */
-    private void updateDeadlines(
+    private void replyAndUpdateDeadlines(
             RespCommandContext request,
             CollectionCursor hash,
             int firstFieldIndex,
             long deadline,
             KeyspaceEventType event,
             FieldHandler fieldHandler) {
-        boolean removes = deadline != 0 && deadline <= request.access().now();
-        long key = request.key(1);
-        CollectionOperationWriter writer = removes
-                ? collections.writer().remove(HASH, key, request.length(1))
-                : collections.writer().expire(key, request.length(1));
+        boolean isPastDeadline = deadline != 0 && deadline <= request.access().now();
+        long key = request.checkedKeyAddress(1);
+        CollectionOperationWriter writer = isPastDeadline
+                ? collections.writer().beginRemove(HASH, key, request.length(1))
+                : collections.writer().beginExpire(key, request.length(1));
         request.reply().array(request.count() - firstFieldIndex);
         try (OffHeapMemberBuffer changed = new OffHeapMemberBuffer()) {
             for (int i = firstFieldIndex; i < request.count(); i++) {
                 long oldDeadline = find(request, hash, i) ? hash.deadline() : ABSENT;
                 if (changed.contains(request.address(i), request.length(i))) {
-                    oldDeadline = removes ? ABSENT : deadline;
+                    oldDeadline = isPastDeadline ? ABSENT : deadline;
                 }
-                if (fieldHandler.handle(hash, oldDeadline)
+                if (fieldHandler.replyAndSelect(hash, oldDeadline)
                         && changed.addIfAbsent(request.address(i), request.length(i))) {
                     writer.member(request.address(i), request.length(i));
-                    if (!removes) {
+                    if (!isPastDeadline) {
                         writer.deadline(deadline);
                     }
                 }
@@ -321,7 +322,7 @@ final class RespHashFieldTtlCommands {
         }
         int putOptions = options.contains(Option.KEEPTTL) ? CollectionOperationWriter.KEEP_DEADLINES : 0;
         CollectionOperationWriter writer =
-                collections.writer().put(HASH, request.key(1), request.length(1), putOptions);
+                collections.writer().beginPut(HASH, request.checkedKeyAddress(1), request.length(1), putOptions);
         long putOperation = RespHashCommands.addPairsAndEnd(request, firstFieldIndex, writer);
         if (deadline == 0) {
             write(request, KeyspaceEventType.HSET, putOperation);
@@ -335,11 +336,11 @@ final class RespHashFieldTtlCommands {
      * Stores the fields and their TTLs in one batch, so that the TTLs cannot be refused after the fields are stored.
      */
     private void setAndExpire(RespCommandContext request, long putOperation, int firstFieldIndex, long deadline) {
-        request.access().ensureServing();
+        request.access().requireCanLogWrite();
         try {
             batch.add(putOperation);
             batch.event(KeyspaceEventType.HSET);
-            CollectionOperationWriter writer = collections.writer().expire(request.address(1), request.length(1));
+            CollectionOperationWriter writer = collections.writer().beginExpire(request.address(1), request.length(1));
             for (int i = firstFieldIndex; i < request.count(); i += 2) {
                 writer.member(request.address(i), request.length(i)).deadline(deadline);
             }
@@ -352,7 +353,7 @@ final class RespHashFieldTtlCommands {
         }
     }
 
-    private void replyDeadlines(RespCommandContext request, Option timeUnit) {
+    private void replyDeadlines(RespCommandContext request, Option timeFormat) {
         // The arguments are: command key FIELDS numfields field…
         if (request.integer(3) != request.count() - 4) {
             throw CollectionArgumentParser.syntaxError();
@@ -366,10 +367,10 @@ final class RespHashFieldTtlCommands {
                 request.reply().integer(deadline == 0 ? NO_DEADLINE : ABSENT);
                 continue;
             }
-            long millis = timeUnit == Option.EX || timeUnit == Option.PX
+            long millis = timeFormat == Option.EX || timeFormat == Option.PX
                     ? deadline - accessor.now()
                     : accessor.toWall(deadline);
-            boolean seconds = timeUnit == Option.EX || timeUnit == Option.EXAT;
+            boolean seconds = timeFormat == Option.EX || timeFormat == Option.EXAT;
             // Round to the nearest second. The division is unsigned because the addition can overflow.
             request.reply().integer(seconds ? Long.divideUnsigned(millis + 500, 1000) : millis);
         }

@@ -44,16 +44,17 @@ final class RespListCommands {
         table.add(ListDescriptors.LTRIM, locked(1, this::trim));
         table.add(
                 ListDescriptors.LPOS,
-                request -> request.run(new RespListSearchCommand.Positions(collections, request)));
+                request -> request.runResumable(new RespListSearchCommand.Positions(collections, request)));
         table.add(
-                ListDescriptors.LREM, request -> request.run(new RespListSearchCommand.Removal(collections, request)));
+                ListDescriptors.LREM,
+                request -> request.runResumable(new RespListSearchCommand.Removal(collections, request)));
         table.add(
                 ListDescriptors.LINSERT,
-                request -> request.run(new RespListSearchCommand.Insertion(collections, request)));
+                request -> request.runResumable(new RespListSearchCommand.Insertion(collections, request)));
     }
 
     private void push(RespCommandContext request, boolean atHead, int options) {
-        collections.writer().push(request.key(1), request.length(1), atHead, options);
+        collections.writer().beginPush(request.checkedKeyAddress(1), request.length(1), atHead, options);
         OperationOutcome outcome = write(
                 request,
                 atHead ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH,
@@ -86,7 +87,7 @@ final class RespListCommands {
         if (rank < 0) {
             throw CollectionArgumentParser.error("index out of range");
         }
-        collections.writer().set(request.key(1), request.length(1), rank);
+        collections.writer().beginSet(request.checkedKeyAddress(1), request.length(1), rank);
         write(request, KeyspaceEventType.LSET, collections.addMembersAndEnd(request, 3));
         request.reply().ok();
     }
@@ -114,7 +115,7 @@ final class RespListCommands {
         if (retainedCount < size) {
             long firstRetained = retainedCount == 0 ? 0 : RangeReplyWriter.firstRank(start, size);
             CollectionOperationWriter writer =
-                    collections.writer().removeRanges(LIST, request.key(1), request.length(1));
+                    collections.writer().beginRemoveRanges(LIST, request.checkedKeyAddress(1), request.length(1));
             // Remove the head, then the tail. Each range is a start and a count in the list as the previous removal
             // left it.
             write(

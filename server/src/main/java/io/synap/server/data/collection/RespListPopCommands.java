@@ -111,8 +111,9 @@ final class RespListPopCommands {
     }
 
     private void remove(RespCommandContext request, int keyIndex, boolean left, long size, long count) {
-        CollectionOperationWriter writer =
-                collections.writer().removeRanges(LIST, request.key(keyIndex), request.length(keyIndex));
+        CollectionOperationWriter writer = collections
+                .writer()
+                .beginRemoveRanges(LIST, request.checkedKeyAddress(keyIndex), request.length(keyIndex));
         write(
                 request,
                 left ? KeyspaceEventType.LPOP : KeyspaceEventType.RPOP,
@@ -123,7 +124,7 @@ final class RespListPopCommands {
         if (!CollectionAccessor.hasLogSpace(request)) {
             return;
         }
-        request.access().begin(request.shardsOf(1, 2));
+        request.access().begin(request.shardMaskOf(1, 2));
         try {
             long source = MultiKeyPop.findEntry(request, LIST, 1, 1);
             if (source != 0) {
@@ -137,7 +138,7 @@ final class RespListPopCommands {
         if (timeoutMillis == MultiKeyPop.NO_WAIT || request.isAtomic()) {
             request.reply().nullBulk();
         } else {
-            request.block(LIST, 1, 1, timeoutMillis);
+            request.blockOnKeys(LIST, 1, 1, timeoutMillis);
         }
     }
 
@@ -148,7 +149,8 @@ final class RespListPopCommands {
         source.seek(fromLeft ? 0 : source.size() - 1);
         CollectionItemWriter.MEMBER.write(source, request.reply());
         request.reserveReply();
-        CollectionOperationWriter writer = collections.writer().push(request.key(2), request.length(2), toLeft, 0);
+        CollectionOperationWriter writer =
+                collections.writer().beginPush(request.checkedKeyAddress(2), request.length(2), toLeft, 0);
         write(
                 request,
                 toLeft ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH,

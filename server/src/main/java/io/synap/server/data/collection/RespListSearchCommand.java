@@ -51,7 +51,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         long address = request.address(elementIndex);
         int length = request.length(elementIndex);
         for (int i = 0; i < ITEMS_PER_STEP && hasElement; i++) {
-            if (list.isMember(address, length) && skipped++ >= matchesToSkip) {
+            if (list.memberEquals(address, length) && skipped++ >= matchesToSkip) {
                 long rankAddress = request.access().scratch(Long.BYTES);
                 RawMemory.putLong(rankAddress, list.rank());
                 matchRanks.add(rankAddress, Long.BYTES);
@@ -137,7 +137,9 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         protected void finish(RespCommandContext request) {
             try (var out = new LargeOperationBuilder(
                     request.access(),
-                    collections.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
+                    collections
+                            .writer()
+                            .beginRemoveRanges(ValueType.LIST, request.checkedKeyAddress(1), request.length(1)))) {
                 long matchAddress = matchRanks.first();
                 for (int removed = 0; removed < matchRanks.size(); ) {
                     long first = RawMemory.getLong(matchAddress);
@@ -178,7 +180,10 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
             }
             collections
                     .writer()
-                    .insert(request.key(1), request.length(1), RawMemory.getLong(matchRanks.first()) + (after ? 1 : 0));
+                    .beginInsert(
+                            request.checkedKeyAddress(1),
+                            request.length(1),
+                            RawMemory.getLong(matchRanks.first()) + (after ? 1 : 0));
             write(request, KeyspaceEventType.LINSERT, collections.addMembersAndEnd(request, 4));
             request.reply().integer(size() + 1);
         }

@@ -112,7 +112,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
             }
         }
         items = items.retain();
-        request.stream(this);
+        request.streamReplyElements(this);
     }
 
     @Override

@@ -71,8 +71,12 @@ final class RespSetCommands {
      */
     private void addAlgebra(
             RespCommandTable table, RespSetAlgebraCommand.Kind kind, CommandSpec read, CommandSpec store) {
-        table.add(read, request -> request.run(new RespSetAlgebraCommand(collections, kind, request.count() - 1, 0)));
-        table.add(store, request -> request.run(new RespSetAlgebraCommand(collections, kind, request.count() - 1, 1)));
+        table.add(
+                read,
+                request -> request.runResumable(new RespSetAlgebraCommand(collections, kind, request.count() - 1, 0)));
+        table.add(
+                store,
+                request -> request.runResumable(new RespSetAlgebraCommand(collections, kind, request.count() - 1, 1)));
     }
 
     private CollectionCursor read(RespCommandContext request) {
@@ -80,7 +84,7 @@ final class RespSetCommands {
     }
 
     private void add(RespCommandContext request) {
-        collections.writer().put(SET, request.key(1), request.length(1), 0);
+        collections.writer().beginPut(SET, request.checkedKeyAddress(1), request.length(1), 0);
         request.reply()
                 .integer(write(request, KeyspaceEventType.SADD, collections.addMembersAndEnd(request, 2))
                         .number());
@@ -110,10 +114,10 @@ final class RespSetCommands {
             request.access().admitEntry(request.length(2) + (long) request.length(3), 0, 0);
             // One batch, so that the addition cannot be refused after the removal.
             try {
-                collections.writer().remove(SET, request.key(1), request.length(1));
+                collections.writer().beginRemove(SET, request.checkedKeyAddress(1), request.length(1));
                 moveBatch.add(collections.addMembersAndEnd(request, 3));
                 moveBatch.event(KeyspaceEventType.SREM);
-                collections.writer().put(SET, request.key(2), request.length(2), 0);
+                collections.writer().beginPut(SET, request.checkedKeyAddress(2), request.length(2), 0);
                 moveBatch.add(collections.addMembersAndEnd(request, 3));
                 moveBatch.event(KeyspaceEventType.SADD);
                 request.access().batches().applyLocked(moveBatch);
@@ -140,7 +144,7 @@ final class RespSetCommands {
                     KeyspaceEventType.SPOP,
                     collections
                             .writer()
-                            .replace(SET, request.key(1), request.length(1), 0, 0)
+                            .beginReplace(SET, request.checkedKeyAddress(1), request.length(1), 0, 0)
                             .end());
         } else if (set.size() == 0) {
             request.reply().nullBulk();
@@ -149,7 +153,8 @@ final class RespSetCommands {
                 request.reply().set((int) count);
             }
             try (var out = new LargeOperationBuilder(
-                    request.access(), collections.writer().remove(SET, request.key(1), request.length(1)))) {
+                    request.access(),
+                    collections.writer().beginRemove(SET, request.checkedKeyAddress(1), request.length(1)))) {
                 sample(set, count, () -> {
                     CollectionItemWriter.MEMBER.write(set, request.reply());
                     out.nextItem().member(set.member(), set.memberLength());
@@ -193,6 +198,7 @@ final class RespSetCommands {
             }
             limit = CollectionArgumentParser.atLeast(request, i + 1, 0, "LIMIT can't be negative");
         }
-        request.run(RespSetAlgebraCommand.counting(collections, 1 + (int) count, limit == 0 ? Long.MAX_VALUE : limit));
+        request.runResumable(
+                RespSetAlgebraCommand.counting(collections, 1 + (int) count, limit == 0 ? Long.MAX_VALUE : limit));
     }
 }

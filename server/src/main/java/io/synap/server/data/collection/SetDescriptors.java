@@ -19,9 +19,9 @@ public final class SetDescriptors {
     static final CommandSpec SADD =
             ALL.write("set.add", "Adds members.").redisOnly("SADD", -3, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec SREM = ALL.write("set.rem", "Removes members.").redisOnly("SREM", -3, KeySpec.ONE, FAST);
-    static final CommandSpec SPOP =
-            ALL.take("set.pop", "Removes random members and returns them.").redisOnly("SPOP", -2, KeySpec.ONE, FAST);
-    static final CommandSpec SMOVE = ALL.modify("set.move", "Moves a member to another set.")
+    static final CommandSpec SPOP = ALL.writeReturningData("set.pop", "Removes random members and returns them.")
+            .redisOnly("SPOP", -2, KeySpec.ONE, FAST);
+    static final CommandSpec SMOVE = ALL.readWrite("set.move", "Moves a member to another set.")
             .redisOnly("SMOVE", 4, KeySpec.TWO, FAST)
             .with(CommandTrait.NEEDS_DISK);
     static final CommandSpec SCARD =
@@ -39,16 +39,17 @@ public final class SetDescriptors {
     static final CommandSpec SINTER =
             ALL.read("set.inter", "Returns the members that all sets have.").redisOnly("SINTER", -2, KeySpec.ALL);
     static final CommandSpec SINTERCARD = ALL.read("set.intercard", "Returns the number of members that all sets have.")
-            .redisOnly("SINTERCARD", -3, KeySpec.NONE.counted(1));
+            .redisOnly("SINTERCARD", -3, KeySpec.NONE.withNumKeysAt(1));
     static final CommandSpec SUNION =
             ALL.read("set.union", "Returns the members of any of the sets.").redisOnly("SUNION", -2, KeySpec.ALL);
     static final CommandSpec SDIFF = ALL.read("set.diff", "Returns the members that only the first set has.")
             .redisOnly("SDIFF", -2, KeySpec.ALL);
-    static final CommandSpec SINTERSTORE = ALL.modify("set.interstore", "Stores the members that all sets have.")
+    static final CommandSpec SINTERSTORE = ALL.readWrite("set.interstore", "Stores the members that all sets have.")
             .redisOnly("SINTERSTORE", -3, KeySpec.ALL, DENYOOM);
-    static final CommandSpec SUNIONSTORE = ALL.modify("set.unionstore", "Stores the members of any of the sets.")
+    static final CommandSpec SUNIONSTORE = ALL.readWrite("set.unionstore", "Stores the members of any of the sets.")
             .redisOnly("SUNIONSTORE", -3, KeySpec.ALL, DENYOOM);
-    static final CommandSpec SDIFFSTORE = ALL.modify("set.diffstore", "Stores the members that only the first set has.")
+    static final CommandSpec SDIFFSTORE = ALL.readWrite(
+                    "set.diffstore", "Stores the members that only the first set has.")
             .redisOnly("SDIFFSTORE", -3, KeySpec.ALL, DENYOOM);
 
     private SetDescriptors() {}

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Base class of the commands that read whole collections in time slices, so that they do not block the event loop.
  *
- * <p>An instance is one command, confined to one event loop. {@link RespCommandContext#run} calls {@link #step} until
+ * <p>An instance is one command, confined to one event loop. {@link RespCommandContext#runResumable} calls {@link #step} until
  * the command is done:
  *
  * <ol>
@@ -105,7 +105,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
             long count,
             CollectionReplacement.Items items) {
         var target = new CollectionReplacement.Target(
-                request.access().database(), request.nameAt(destinationIndex), storedType, 0, 0);
+                request.access().database(), request.checkedName(destinationIndex), storedType, 0, 0);
         replacement = new CollectionReplacement(request.access(), collections.writer(), target, count, items);
         storeEvent = count == 0 ? KeyspaceEventType.DEL : event;
     }
@@ -141,7 +141,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
             return stepLocked(request, /* isFinalStep= */ false);
         }
         if (hasDestination()) {
-            request.access().ensureWriteRole();
+            request.access().requireWritableRole();
         }
         if (!computeStep(request)) {
             return false;
@@ -158,8 +158,8 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         if (destinationIndex > 0 && !isFinalStep && !CollectionAccessor.hasLogSpace(request)) {
             return false;
         }
-        long destinationShards = destinationIndex == 0 ? 0 : request.shardsOf(destinationIndex, destinationIndex);
-        request.access().begin(destinationShards | request.shardsOf(firstKey, lastKey));
+        long destinationShards = destinationIndex == 0 ? 0 : request.shardMaskOf(destinationIndex, destinationIndex);
+        request.access().begin(destinationShards | request.shardMaskOf(firstKey, lastKey));
         try {
             long[] currentVersions = readVersions(request);
             // The computed result is usable if no source has changed, or if recomputing is too slow and the destination

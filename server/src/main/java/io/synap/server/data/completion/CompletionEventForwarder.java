@@ -30,7 +30,7 @@ final class CompletionEventForwarder {
     CompletionEventForwarder(ShardGroupRpcClient rpcClient, Predicate<CompletionEventPublisher.Task> accept) {
         this.rpcClient = rpcClient;
         DataNode node = rpcClient.node();
-        rpcClient.on(RPC_NAME, in -> {
+        rpcClient.registerHandler(RPC_NAME, in -> {
             Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
             if (!node.engine().shard(HashSlots.shardOf(name.toArray())).isServed()) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class CompletionEventPublisher implements RedriveStartListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CompletionEventPublisher.class);
     private static final long REDRIVE_POLL_MILLIS = 250;
-    private static final long SWEEP_MILLIS = 60_000;
+    private static final long SWEEP_INTERVAL_MILLIS = 60_000;
     private static final long CLOSE_MILLIS_MAX = 5_000;
 
     /** A task for the publisher thread: create a room, write an event, poll a redrive until it ends, or stop. */
@@ -79,7 +79,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     }
 
     /** Exchanges tasks with the other shard groups, which serve some of the rooms. */
-    public void connect(ShardGroupRpcClient rpcClient) {
+    public void enableForwarding(ShardGroupRpcClient rpcClient) {
         forwarder = new CompletionEventForwarder(rpcClient, task -> !stopped && tasks.offer(task));
     }
 
@@ -116,7 +116,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         if (!requester.hasResultRoom()) {
             return operation;
         }
-        createRooms(requester);
+        enqueueRoomCreation(requester);
         return operation.whenComplete((result, failure) -> {
             Map<String, Object> resultData = failure == null ? data.apply(result) : Map.of();
             onCompleted(requester, subject, resultData, errorMessage(subject.type(), failure));
@@ -140,13 +140,13 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     @Override
     public void onRedriveStarted(OperationRequester requester, Bytes source, Bytes group) {
         if (requester.hasResultRoom()) {
-            createRooms(requester);
+            enqueueRoomCreation(requester);
             enqueue(new Task.Watch(new RedriveCompletionPoller.Watched(requester, source, group)));
         }
     }
 
     /** Creates the rooms, so that the requester can subscribe to them. */
-    private void createRooms(OperationRequester requester) {
+    private void enqueueRoomCreation(OperationRequester requester) {
         requester.rooms().forEach(room -> enqueue(new Task.Open(room)));
     }
 
@@ -166,8 +166,8 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         long lastSweepNanos = System.nanoTime();
         try {
             while (true) {
-                Task task =
-                        tasks.poll(redrivePoller.isEmpty() ? SWEEP_MILLIS : REDRIVE_POLL_MILLIS, TimeUnit.MILLISECONDS);
+                Task task = tasks.poll(
+                        redrivePoller.isEmpty() ? SWEEP_INTERVAL_MILLIS : REDRIVE_POLL_MILLIS, TimeUnit.MILLISECONDS);
                 if (task instanceof Task.Stop) {
                     return;
                 }
@@ -177,12 +177,12 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
                 } else if (task instanceof Task.Write lost) {
                     LOG.info("only a primary reports the results of operations: {}", lost.event());
                 }
-                for (Task redriveTask : checkRedrives()) {
+                for (Task redriveTask : takeEndedOrMigratedRedrives()) {
                     executeLoggingFailure(redriveTask);
                 }
-                if (System.nanoTime() - lastSweepNanos >= TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS)) {
+                if (System.nanoTime() - lastSweepNanos >= TimeUnit.MILLISECONDS.toNanos(SWEEP_INTERVAL_MILLIS)) {
                     if (isPrimary) {
-                        sweep();
+                        cleanUpCompletionRooms();
                     }
                     lastSweepNanos = System.nanoTime();
                 }
@@ -203,9 +203,9 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     private void executeOrForward(Task task) throws InterruptedException {
         try {
             switch (task) {
-                case Task.Open open -> roomWriter.open(open.room());
+                case Task.Open open -> roomWriter.ensureRoomExists(open.room());
                 case Task.Write write -> roomWriter.write(write.room(), write.event());
-                case Task.Watch watch -> watch(watch.redrive());
+                case Task.Watch watch -> startPollingRedrive(watch.redrive());
                 case Task.Stop _ -> {}
             }
         } catch (ShardNotServedException e) {
@@ -218,22 +218,22 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     }
 
     /** The tasks for redrives that have ended, or have moved to another shard group. */
-    private List<Task> checkRedrives() {
-        List<Task> next = new ArrayList<>();
+    private List<Task> takeEndedOrMigratedRedrives() {
+        List<Task> followUpTasks = new ArrayList<>();
         try {
-            redrivePoller.removeCompleted().forEach(event -> next.addAll(toWriteTasks(event)));
-            redrivePoller.removeMigrated().forEach(redrive -> next.add(new Task.Watch(redrive)));
+            redrivePoller.removeCompleted().forEach(event -> followUpTasks.addAll(toWriteTasks(event)));
+            redrivePoller.removeMigrated().forEach(redrive -> followUpTasks.add(new Task.Watch(redrive)));
         } catch (RuntimeException e) {
             LOG.error("redrives cannot be checked", e);
         }
-        return next;
+        return followUpTasks;
     }
 
     /** Starts to poll a redrive. Throws {@link ShardNotServedException} if another shard group serves its source. */
-    private void watch(RedriveCompletionPoller.Watched redrive) {
+    private void startPollingRedrive(RedriveCompletionPoller.Watched redrive) {
         roomWriter
                 .accessor()
-                .ensureServed(1L << HashSlots.shardOf(redrive.source().toArray()));
+                .requireShardsServed(1L << HashSlots.shardOf(redrive.source().toArray()));
         if (redrivePoller.isFull()) {
             LOG.error("the result of a redrive will not be reported: too many are watched ({})", redrive);
         } else {
@@ -242,9 +242,9 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     }
 
     /** Removes expired completion events and deletes idle completion rooms. */
-    private void sweep() throws InterruptedException {
+    private void cleanUpCompletionRooms() throws InterruptedException {
         try {
-            int removed = roomWriter.sweep();
+            int removed = roomWriter.removeExpiredEventsAndIdleRooms();
             LOG.debug("deleted {} idle rooms of requests and users", removed);
         } catch (RuntimeException e) {
             LOG.error("rooms without events cannot be removed", e);

@@ -44,9 +44,10 @@ import org.jspecify.annotations.Nullable;
 final class CompletionRoomWriter {
     private static final String EVENT_SCHEMA_VERSION = "1";
     /** The number of rooms that are scanned per acquisition of the shard's lock. */
-    private static final int SLICE_ROOMS = 128;
+    private static final int ROOMS_PER_LOCK_MAX = 128;
+
     /** The maximum number of events that one sweep removes from a room. */
-    private static final int SLICE_EVENTS = 1024;
+    private static final int EVENTS_PER_SWEEP_MAX = 1024;
 
     private final DataNode node;
     private final ShardAccessor accessor;
@@ -67,8 +68,8 @@ final class CompletionRoomWriter {
             RoomSubscriberCounts subscriberCounts,
             LongConsumer appendListener) {
         this.node = node;
-        this.accessor = node.newAccess();
-        this.streams = new StreamService(accessor, limits.eventBytesMax()).onAppended(appendListener);
+        this.accessor = node.newAccessor();
+        this.streams = new StreamService(accessor, limits.eventBytesMax()).withAppendListener(appendListener);
         this.roomWriter = new InternalRoomWriter(streams);
         this.topics = new TopicService(accessor, new TopicLimits(1, limits.roomsMax(), limits.groupsMax(), 1));
         this.limits = limits;
@@ -85,7 +86,7 @@ final class CompletionRoomWriter {
      *
      * @throws SynapException for the same reasons as {@link #write}
      */
-    void open(Bytes room) throws InterruptedException {
+    void ensureRoomExists(Bytes room) throws InterruptedException {
         roomWriter.execute(() -> createIfMissing(room.toArray()));
     }
 
@@ -104,8 +105,8 @@ final class CompletionRoomWriter {
     }
 
     private void createIfMissing(byte[] room) throws InterruptedException {
-        boolean exists = streams.open(name.set(room)) != null;
-        streams.close();
+        boolean exists = streams.lockAndFindRoom(name.set(room)) != null;
+        streams.unlock();
         if (!exists) {
             limits.checkCanCreateRoom(node.engine());
             roomWriter.configure(room, Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS);
@@ -136,11 +137,11 @@ final class CompletionRoomWriter {
      */
     private @Nullable StreamOperation evictionOperation(StreamRoom room) {
         long offset = room.nextOffset() - settings.eventsMax();
-        if (!isTrimmable(room) || offset < room.firstOffset() || !isCompletion(room, offset)) {
+        if (!isTrimmable(room) || offset < room.firstOffset() || !isCompletionEvent(room, offset)) {
             return null;
         }
         if (offset == room.firstOffset()) {
-            return trim(room, 1);
+            return trimOperation(room, 1);
         }
         long event = room.event(offset);
         EventId id = new EventId(
@@ -154,15 +155,15 @@ final class CompletionRoomWriter {
     private @Nullable StreamOperation expiryOperation(StreamRoom room) {
         int count = 0;
         for (long offset = room.firstOffset();
-                count < SLICE_EVENTS && isExpired(room, offset);
+                count < EVENTS_PER_SWEEP_MAX && isExpiredCompletionEvent(room, offset);
                 offset = room.ceiling(offset + 1)) {
             count++;
         }
-        return count == 0 ? null : trim(room, count);
+        return count == 0 ? null : trimOperation(room, count);
     }
 
     /** Returns the operation that removes the oldest {@code count} events. */
-    private static StreamOperation trim(StreamRoom room, int count) {
+    private static StreamOperation trimOperation(StreamRoom room, int count) {
         return new StreamOperation.TrimRoom(
                 Bytes.of(room.name()),
                 new Trim(
@@ -185,15 +186,15 @@ final class CompletionRoomWriter {
         return isCompletionRoom(room) && room.length() > 0 && room.sealedLength() == 0 && !room.hasProtectedEvents();
     }
 
-    private boolean isExpired(StreamRoom room, long offset) {
+    private boolean isExpiredCompletionEvent(StreamRoom room, long offset) {
         return offset >= 0
                 && isTrimmable(room)
-                && StoredStreamEvent.time(room.event(offset)) < accessor.now() - settings.ageMillis()
-                && isCompletion(room, offset);
+                && StoredStreamEvent.appendTimeMillis(room.event(offset)) < accessor.now() - settings.ageMillis()
+                && isCompletionEvent(room, offset);
     }
 
     /** Whether the server has written the event for the request or the user that the room is named after. */
-    private boolean isCompletion(StreamRoom room, long offset) {
+    private boolean isCompletionEvent(StreamRoom room, long offset) {
         long event = room.event(offset);
         return event != 0
                 && fieldText(event, StreamEventFieldFormat.SOURCE).equals(InternalRoomWriter.SOURCE)
@@ -215,15 +216,16 @@ final class CompletionRoomWriter {
     }
 
     /** Removes expired completion events, deletes idle rooms, and returns the number of those rooms. */
-    int sweep() throws InterruptedException {
+    int removeExpiredEventsAndIdleRooms() throws InterruptedException {
         int removed = 0;
-        accessor.tick();
+        accessor.refreshClockAndBudget();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            for (Bytes room : accessor.shard(shard).isServed() ? sweepCandidates(shard) : List.<Bytes>of()) {
+            for (Bytes room : accessor.shard(shard).isServed() ? findSweepCandidates(shard) : List.<Bytes>of()) {
                 var _ = applyUnderLock(room, this::expiryOperation);
                 if (topics.roomConsumerGroupCount(room) == 0
                         && applyUnderLock(
-                                room, lockedRoom -> isIdle(lockedRoom) ? new StreamOperation.Delete(room) : null)) {
+                                room,
+                                lockedRoom -> isDeletable(lockedRoom) ? new StreamOperation.Delete(room) : null)) {
                     removed++;
                 }
             }
@@ -235,27 +237,28 @@ final class CompletionRoomWriter {
     }
 
     /** Returns the rooms of a shard that are idle or start with an expired completion event. */
-    private List<Bytes> sweepCandidates(int shard) {
+    private List<Bytes> findSweepCandidates(int shard) {
         List<Bytes> candidates = new ArrayList<>();
-        byte @Nullable [] after = null;
+        byte @Nullable [] lastScannedName = null;
         int scanned;
         do {
             scanned = 0;
             try {
-                for (StreamRoom room : accessor.openAt(shard).streams().after(after)) {
-                    if (scanned == SLICE_ROOMS) {
+                for (StreamRoom room :
+                        accessor.openShardOrPlaceholder(shard).streams().roomsAfter(lastScannedName)) {
+                    if (scanned == ROOMS_PER_LOCK_MAX) {
                         break;
                     }
                     scanned++;
-                    after = room.name();
-                    if (isIdle(room) || isExpired(room, room.firstOffset())) {
+                    lastScannedName = room.name();
+                    if (isDeletable(room) || isExpiredCompletionEvent(room, room.firstOffset())) {
                         candidates.add(Bytes.of(room.name()));
                     }
                 }
             } finally {
                 accessor.close();
             }
-        } while (scanned == SLICE_ROOMS);
+        } while (scanned == ROOMS_PER_LOCK_MAX);
         return candidates;
     }
 
@@ -263,12 +266,12 @@ final class CompletionRoomWriter {
      * Whether a completion room can be deleted: it is empty, has no consumer groups or subscribers, and was not written
      * to within the idle time.
      */
-    private boolean isIdle(StreamRoom room) {
+    private boolean isDeletable(StreamRoom room) {
         // ofWall converts the Unix time in the last event ID to the node's clock.
         return room.length() == 0
                 && isCompletionRoom(room)
                 && room.groups() == null
-                && Math.max(room.created(), accessor.ofWall(room.lastIdMillis()))
+                && Math.max(room.createdMillis(), accessor.ofWall(room.lastIdMillis()))
                         < accessor.now() - settings.idleMillis()
                 && subscriberCounts.count(Bytes.of(room.name())) == 0;
     }
@@ -278,7 +281,7 @@ final class CompletionRoomWriter {
             throws InterruptedException {
         int shard = HashSlots.shardOf(roomName.toArray());
         accessor.awaitLogSpace(roomName.length() + InternalRoomWriter.OVERHEAD_BYTES);
-        accessor.ensureServing();
+        accessor.requireCanLogWrite();
         accessor.begin(1L << shard);
         try {
             StreamRoom room = accessor.shard(shard)

@@ -33,8 +33,8 @@ final class RedriveCompletionPoller {
      */
     record Watched(OperationRequester requester, Bytes source, Bytes group) {
         private String displayName() {
-            String room = BinaryNameEscaper.of(source);
-            return group.length() == 0 ? room : room + "/" + BinaryNameEscaper.of(group);
+            String room = BinaryNameEscaper.escape(source);
+            return group.length() == 0 ? room : room + "/" + BinaryNameEscaper.escape(group);
         }
     }
 
@@ -72,7 +72,7 @@ final class RedriveCompletionPoller {
     /** Removes and returns the redrives that have ended. */
     List<OperationCompletionEvent> removeCompleted() {
         List<OperationCompletionEvent> ended = new ArrayList<>();
-        accessor.tick();
+        accessor.refreshClockAndBudget();
         watched.removeIf(redrive -> {
             OperationCompletionEvent event = poll(redrive);
             if (event != null) {
@@ -88,7 +88,7 @@ final class RedriveCompletionPoller {
     /** The result; null while the redrive continues. */
     private @Nullable OperationCompletionEvent poll(Watched redrive) {
         byte[] source = redrive.source().toArray();
-        long address = name.ensure(source.length, 0);
+        long address = name.ensureCapacity(source.length, 0);
         RawMemory.copy(source, 0, address, source.length);
         try {
             var shard = accessor.openIfServed(HashSlots.shardOf(source));
@@ -102,7 +102,7 @@ final class RedriveCompletionPoller {
             StreamRoom room = shard.streams().find(address, source.length);
             RoomConsumerGroups groups = room == null ? null : room.groups();
             SharedConsumerGroup group = groups == null ? null : find(groups, redrive.group());
-            return group == null ? sourceDeletedEvent(redrive) : groupResult(redrive, group.redrive());
+            return group == null ? sourceDeletedEvent(redrive) : groupResult(redrive, group.lastRedriveJob());
         } finally {
             accessor.close();
         }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements RESTORE: converts a DUMP payload to the operations that create its key or room (stream), and applies them
- * as one log record. Confined to the thread of its accessor, which reuses it: call {@link #prepare}, {@link #apply}
+ * as one log record. Confined to the thread of its accessor, which reuses it: call {@link #decodeAndAdmit}, {@link #apply}
  * and, in any case, {@link #clear}.
  */
 public final class KeyDumpRestorer {
@@ -53,7 +53,7 @@ public final class KeyDumpRestorer {
      * A payload is decoded without a heap reservation if neither it nor any single decoded value ("part") exceeds this
      * size.
      */
-    private static final int SMALL_BYTES = 1 << 20;
+    private static final int UNRESERVED_BYTES_MAX = 1 << 20;
 
     private final ShardAccessor accessor;
     private final StorageEngine engine;
@@ -79,7 +79,7 @@ public final class KeyDumpRestorer {
     /** Null unless the payload is a stream. */
     private @Nullable StreamDumpRestorer streamRestorer;
 
-    private final HeapReservation heap = new HeapReservation();
+    private final HeapReservation heapReservation = new HeapReservation();
 
     public KeyDumpRestorer(ShardAccessor accessor, StorageEngine engine, StreamLimits limits, int valueBytesMax) {
         this.accessor = accessor;
@@ -96,15 +96,15 @@ public final class KeyDumpRestorer {
      * @throws SynapException if the payload is invalid or too large, if there is no memory for the key, or no
      *     permission for a room
      */
-    public void prepare(NativeRange name, NativeRange payload, long expiresAt) {
+    public void decodeAndAdmit(NativeRange name, NativeRange payload, long expiresAt) {
         key.set(name.toArray());
         deadline = expiresAt;
-        int partBytesMax = Math.min(SMALL_BYTES, valueBytesMax);
+        int partBytesMax = Math.min(UNRESERVED_BYTES_MAX, valueBytesMax);
         // Try with the small limit first. If that fails, reserve heap and decode again with the full limit.
-        if (payload.length() > partBytesMax || !decodeIntoBatch(payload, partBytesMax)) {
+        if (payload.length() > partBytesMax || !tryDecodeIntoBatch(payload, partBytesMax)) {
             clear();
-            heap.resize(Math.min(2L * valueBytesMax, RequestHeapBudget.GLOBAL.bytesMax()));
-            if (!decodeIntoBatch(payload, valueBytesMax)) {
+            heapReservation.resize(Math.min(2L * valueBytesMax, RequestHeapBudget.GLOBAL.bytesMax()));
+            if (!tryDecodeIntoBatch(payload, valueBytesMax)) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "the key cannot be restored: " + unsupportedReason);
             }
         }
@@ -142,16 +142,16 @@ public final class KeyDumpRestorer {
 
     private void requireRoomPermissions() {
         byte[] name = key.toArray();
-        accessor.rooms().require(Permission.CONFIGURE, accessor.database(), name);
-        accessor.rooms().require(Permission.WRITE, accessor.database(), name);
+        accessor.rooms().requireRoomPermission(Permission.CONFIGURE, accessor.database(), name);
+        accessor.rooms().requireRoomPermission(Permission.WRITE, accessor.database(), name);
     }
 
     /**
      * Decodes the payload into the batch of operations. Returns false if it contains something unsupported, such as a
      * value above the limit.
      */
-    private boolean decodeIntoBatch(NativeRange payload, int partBytesMax) {
-        read(payload, partBytesMax, this::add);
+    private boolean tryDecodeIntoBatch(NativeRange payload, int partBytesMax) {
+        forEachElement(payload, partBytesMax, this::acceptElement);
         if (!unsupportedReason.isEmpty()) {
             return false;
         }
@@ -162,13 +162,13 @@ public final class KeyDumpRestorer {
         StreamDumpRestorer stream = streamRestorer;
         if (stream != null) {
             // A stream takes two passes: the first has validated it, and this one encodes it.
-            read(payload, partBytesMax, stream::add);
-            stream.end(deadline);
+            forEachElement(payload, partBytesMax, stream::encodeItem);
+            stream.addFinalOperations(deadline);
         }
         return true;
     }
 
-    private static void read(NativeRange payload, int partBytesMax, Consumer<RdbValueElement> items) {
+    private static void forEachElement(NativeRange payload, int partBytesMax, Consumer<RdbValueElement> items) {
         try {
             RdbDumpPayload.readValue(payload, partBytesMax, EXPANDED_BYTES_MAX, items);
         } catch (RdbException e) {
@@ -180,7 +180,7 @@ public final class KeyDumpRestorer {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, "Bad data format");
     }
 
-    private void add(RdbValueElement item) {
+    private void acceptElement(RdbValueElement item) {
         contentBytes += item.bytes();
         if (contentBytes > CONTENT_BYTES_MAX) {
             throw new SynapException(
@@ -209,7 +209,7 @@ public final class KeyDumpRestorer {
                 if (streamRestorer == null) {
                     streamRestorer = new StreamDumpRestorer(streamService, limits, key, batch);
                 }
-                streamRestorer.validate(item);
+                streamRestorer.validateAndCollect(item);
             }
         }
     }
@@ -217,10 +217,10 @@ public final class KeyDumpRestorer {
     private void addString(byte[] value) {
         int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
         long operation = batch.reserve(EncodedOperation.prefixLength(flags) + key.length() + (long) value.length);
-        long at = EncodedOperation.putPrefix(
+        long keyAddress = EncodedOperation.putPrefix(
                 operation, OperationType.SET, flags, key.length(), value.length, deadline, 0);
-        RawMemory.copy(key.address(), at, key.length());
-        RawMemory.copy(value, 0, at + key.length(), value.length);
+        RawMemory.copy(key.address(), keyAddress, key.length());
+        RawMemory.copy(value, 0, keyAddress + key.length(), value.length);
     }
 
     private CollectionOperationWriter addMember(ValueType type, byte[] member) {
@@ -231,8 +231,8 @@ public final class KeyDumpRestorer {
             int options = type == ValueType.HASH ? CollectionOperationWriter.WITH_DEADLINES : 0;
             // The first chunk replaces any existing value, and later chunks add to it.
             var _ = batch.count() == 0
-                    ? collectionWriter.replace(type, key.address(), key.length(), options, deadline)
-                    : collectionWriter.put(type, key.address(), key.length(), options);
+                    ? collectionWriter.beginReplace(type, key.address(), key.length(), options, deadline)
+                    : collectionWriter.beginPut(type, key.address(), key.length(), options);
             hasOpenChunk = true;
         }
         return collectionWriter.member(scratch.set(member).address(), member.length);
@@ -260,7 +260,7 @@ public final class KeyDumpRestorer {
             requireRoomPermissions();
             streamRestorer.ensureWithinLimits(engine, replaced);
             if (replaced != null) {
-                accessor.ensureServing();
+                accessor.requireCanLogWrite();
             }
         }
         accessor.batches().applyLocked(batch, replaced);
@@ -274,6 +274,6 @@ public final class KeyDumpRestorer {
         unsupportedReason = "";
         hasOpenChunk = false;
         streamRestorer = null;
-        heap.release();
+        heapReservation.release();
     }
 }

@@ -75,13 +75,13 @@ public final class KeyDumpSerializer implements ResumableCommand {
      */
     private boolean start(RespCommandContext request) {
         ShardAccessor accessor = request.access();
-        long key = request.key(1);
+        long key = request.checkedKeyAddress(1);
         Shard shard = accessor.open(key, request.length(1));
         try {
             long entry = shard.find(key, request.length(1), accessor.now());
-            StreamRoom room = entry != 0 ? null : accessor.rooms().find(shard, key, request.length(1));
+            StreamRoom room = entry != 0 ? null : accessor.rooms().findVisibleRoom(shard, key, request.length(1));
             if (room != null) {
-                accessor.rooms().require(Permission.READ, room.database(), room.name());
+                accessor.rooms().requireRoomPermission(Permission.READ, room.database(), room.name());
                 addRoom(accessor, room);
             } else if (entry == 0) {
                 request.recordMiss();
@@ -94,7 +94,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
                         copy(accessor, length, target -> KeyValueEntry.copyValue(entry, 0, length, target))));
             } else {
                 // TIMED marks a hash with field TTLs, which has its own RDB encoding.
-                writer = new DumpPayloadWriter(KeyValueEntry.has(entry, KeyValueEntry.TIMED));
+                writer = new DumpPayloadWriter(KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.HAS_FIELD_TTLS));
                 items = new CollectionCursor()
                         .open(shard, entry, accessor.now())
                         .retain();
@@ -167,7 +167,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
         writer.add(new RdbValueElement.Counters(
                 new StreamId(room.lastIdMillis(), room.lastIdNumber()),
                 room.entriesAdded(),
-                new StreamId(room.removedIdMillis(), room.removedIdNumber())));
+                new StreamId(room.maxDeletedIdMillis(), room.maxDeletedIdNumber())));
         RoomConsumerGroups groups = room.groups();
         if (groups != null) {
             groups.all().forEach(group -> addGroup(accessor, group));

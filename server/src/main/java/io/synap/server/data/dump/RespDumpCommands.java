@@ -37,7 +37,7 @@ public final class RespDumpCommands {
     }
 
     public void register(RespCommandTable table) {
-        table.add(KeyDescriptors.DUMP, call -> call.run(new KeyDumpSerializer()));
+        table.add(KeyDescriptors.DUMP, call -> call.runResumable(new KeyDumpSerializer()));
         table.add(KeyDescriptors.RESTORE, this::restore);
     }
 
@@ -47,7 +47,7 @@ public final class RespDumpCommands {
             return;
         }
         ShardAccessor accessor = call.access();
-        long shardMask = call.shardsOf(1, 1);
+        long shardMask = call.shardMaskOf(1, 1);
         accessor.begin(shardMask);
         try {
             ensureReplaceable(call);
@@ -61,7 +61,7 @@ public final class RespDumpCommands {
         }
         try {
             // Decode the payload without the shard lock. The key is therefore checked again afterwards.
-            restorer.prepare(call.nameAt(1), call.argument(3), deadline);
+            restorer.decodeAndAdmit(call.checkedName(1), call.argument(3), deadline);
             accessor.begin(shardMask);
             try {
                 ensureReplaceable(call);
@@ -104,7 +104,7 @@ public final class RespDumpCommands {
     }
 
     private void ensureReplaceable(RespCommandContext call) {
-        if (!replaces && call.access().existsLocked(call.key(1), call.length(1))) {
+        if (!replaces && call.access().existsLocked(call.checkedKeyAddress(1), call.length(1))) {
             throw new RespPrefixedException(ErrorCode.KEY_EXISTS, "BUSYKEY", "Target key name already exists.");
         }
     }
@@ -123,10 +123,10 @@ public final class RespDumpCommands {
         boolean countsFrequency = call.loop().node().budget().policy().countsFrequency();
         long entry = (countsFrequency ? frequency : idleSeconds) < 0
                 ? 0
-                : call.access().findLocked(call.key(1), call.length(1));
+                : call.access().findLocked(call.checkedKeyAddress(1), call.length(1));
         if (entry != 0) {
             long now = call.access().now();
-            KeyValueEntry.setAccess(
+            KeyValueEntry.setAccessStats(
                     entry,
                     countsFrequency
                             ? LruLfuClock.ofFrequency((int) frequency, now)

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts the items of a dumped Redis stream to the operations that recreate it as a room (this server's stream). The
- * items are passed twice: first to {@link #validate}, then to {@link #add}. Confined to one command.
+ * items are passed twice: first to {@link #validateAndCollect}, then to {@link #encodeItem}. Confined to one command.
  *
  * <p>A consumer group's pending entries list can refer to deleted events, but the claim operation that restores an
  * entry needs the event to exist. A placeholder event is therefore appended for each such ID, and removed at the end.
@@ -72,7 +72,7 @@ final class StreamDumpRestorer {
     private int pendingInGroup;
 
     /** The ids of pending events that are not appended yet. */
-    private final TreeSet<StreamId> pending = new TreeSet<>();
+    private final TreeSet<StreamId> pendingIdsToAppend = new TreeSet<>();
 
     /**
      * The placeholders that follow the first real event, which are removed by ID. Those before it are removed by
@@ -115,7 +115,7 @@ final class StreamDumpRestorer {
     }
 
     /** Rejects anything that would make an operation fail after others have been applied. */
-    void validate(RdbValueElement item) {
+    void validateAndCollect(RdbValueElement item) {
         switch (item) {
             case RdbValueElement.Counters streamCounters -> counters = streamCounters;
             case RdbValueElement.Group group -> {
@@ -127,9 +127,9 @@ final class StreamDumpRestorer {
                 consumersInGroup = 0;
                 pendingInGroup = 0;
             }
-            case RdbValueElement.Reader reader -> {
-                var _ = validatedName(reader.name());
-                heapBytes += SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + reader.name().length;
+            case RdbValueElement.Reader consumer -> {
+                var _ = validatedName(consumer.name());
+                heapBytes += SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + consumer.name().length;
                 ensureAtMost(++consumersInGroup, groupLimits.consumersMax(), "consumers in a group");
             }
             case RdbValueElement.Pending event -> {
@@ -137,7 +137,7 @@ final class StreamDumpRestorer {
                 // No placeholder is made for 0-0, which is not a valid ID, or for an ID above the stream's last ID,
                 // which XSETID can leave behind and a later append may assign again.
                 if (event.id().compareTo(counters.last()) <= 0 && !event.id().equals(StreamId.ZERO)) {
-                    pending.add(event.id());
+                    pendingIdsToAppend.add(event.id());
                 }
             }
             default -> {}
@@ -156,11 +156,11 @@ final class StreamDumpRestorer {
     }
 
     /** Encodes one item in the second pass. A {@code Reader} item is a consumer of a group. */
-    void add(RdbValueElement item) {
+    void encodeItem(RdbValueElement item) {
         switch (item) {
             case RdbValueElement.Event event -> {
                 appendPlaceholders(event.id());
-                pending.remove(event.id());
+                pendingIdsToAppend.remove(event.id());
                 append(event.id(), event.fields());
                 eventCount++;
             }
@@ -173,15 +173,15 @@ final class StreamDumpRestorer {
                 batch.add(new SharedGroupOperation.Create(
                         name,
                         Bytes.of(group.name()),
-                        Config.plain(groupLimits.pendingMax()),
+                        Config.withoutLeases(groupLimits.pendingMax()),
                         new Start.AfterId(group.last().millis(), group.last().number()),
                         group.read(),
                         /* createsRoom= */ false,
                         groupLimits.groupsMax()));
-            case RdbValueElement.Reader reader ->
+            case RdbValueElement.Reader consumer ->
                 batch.add(new SharedGroupOperation.CreateConsumer(
-                        name, Bytes.of(reader.group()), Bytes.of(reader.name()), groupLimits.consumersMax()));
-            case RdbValueElement.Pending event -> claim(event);
+                        name, Bytes.of(consumer.group()), Bytes.of(consumer.name()), groupLimits.consumersMax()));
+            case RdbValueElement.Pending event -> restorePendingEntry(event);
             default -> throw new IllegalStateException("not an item of a stream");
         }
     }
@@ -192,8 +192,9 @@ final class StreamDumpRestorer {
      * @param before the exclusive upper bound of their IDs; null for all
      */
     private void appendPlaceholders(@Nullable StreamId before) {
-        while (!pending.isEmpty() && (before == null || pending.first().compareTo(before) < 0)) {
-            StreamId id = pending.removeFirst();
+        while (!pendingIdsToAppend.isEmpty()
+                && (before == null || pendingIdsToAppend.first().compareTo(before) < 0)) {
+            StreamId id = pendingIdsToAppend.removeFirst();
             append(id, PLACEHOLDER_FIELDS);
             if (eventCount > 0) {
                 placeholderIds.add(new EventId(EventId.Kind.EXPLICIT, id.millis(), id.number()));
@@ -224,19 +225,19 @@ final class StreamDumpRestorer {
     }
 
     /** Restores a pending entry with its consumer, delivery time and delivery count, like XCLAIM with FORCE. */
-    private void claim(RdbValueElement.Pending event) {
+    private void restorePendingEntry(RdbValueElement.Pending event) {
         nativeBytes += PENDING_ENTRY_BYTES;
         batch.add(new SharedGroupOperation.Claim(
                 name,
                 Bytes.of(event.group()),
                 Bytes.of(event.reader()),
-                /* idleMillis= */ 0,
+                /* minIdleMillis= */ 0,
                 streamService.access().ofWall(Math.max(0, event.deliveredAt())),
                 event.deliveries(),
                 /* force= */ true,
                 /* justIds= */ true,
-                /* lastMillis= */ 0,
-                /* lastNumber= */ 0,
+                /* lastIdMillis= */ 0,
+                /* lastIdSequence= */ 0,
                 groupLimits.consumersMax(),
                 List.of(new Target.Id(event.id().millis(), event.id().number()))));
     }
@@ -246,7 +247,7 @@ final class StreamDumpRestorer {
      *
      * @param deadline the expiry time; 0 for none
      */
-    void end(long deadline) {
+    void addFinalOperations(long deadline) {
         for (int from = 0; from < placeholderIds.size(); from += StreamService.BATCH_MAX) {
             int to = Math.min(placeholderIds.size(), from + StreamService.BATCH_MAX);
             batch.add(new StreamOperation.Remove(name, placeholderIds.subList(from, to)));
@@ -254,9 +255,9 @@ final class StreamDumpRestorer {
         batch.add(new StreamOperation.TrimRoom(
                 name, new Trim(Trim.By.LENGTH, /* approximate= */ false, eventCount, /* number= */ 0, /* limit= */ 0)));
         StreamId last = counters.last();
-        StreamId removed = counters.removed();
+        StreamId maxDeletedId = counters.removed();
         batch.add(new StreamOperation.SetId(
-                name, last.millis(), last.number(), counters.added(), removed.millis(), removed.number()));
+                name, last.millis(), last.number(), counters.added(), maxDeletedId.millis(), maxDeletedId.number()));
         if (deadline != 0) {
             batch.add(
                     OperationType.ROOM_EXPIRE,
@@ -287,7 +288,7 @@ final class StreamDumpRestorer {
         if (replaced == null) {
             limits.checkCanCreateRoom(engine);
         }
-        RoomConsumerGroups removed = replaced == null ? null : replaced.groups();
-        limits.checkCanCreateGroups(engine, groups.size() - (removed == null ? 0 : removed.size()));
+        RoomConsumerGroups replacedGroups = replaced == null ? null : replaced.groups();
+        limits.checkCanCreateGroups(engine, groups.size() - (replacedGroups == null ? 0 : replacedGroups.size()));
     }
 }

@@ -53,8 +53,8 @@ public final class ChangeFeed implements AutoCloseable {
     private final ChangeFeedLimits limits;
     private final ConcurrentLinkedQueue<Runnable> commands = new ConcurrentLinkedQueue<>();
     private final Set<ChangeFeedReader> subscribers = ConcurrentHashMap.newKeySet();
-    private final LongAdder changes = new LongAdder();
-    private final LongAdder gaps = new LongAdder();
+    private final LongAdder sentChangeCounter = new LongAdder();
+    private final LongAdder gapCounter = new LongAdder();
 
     private volatile long pendingBytesMax;
 
@@ -74,13 +74,13 @@ public final class ChangeFeed implements AutoCloseable {
     // --- Positions ---
 
     /** The position after all changes so far. */
-    public ChangeFeedPosition latest() {
-        return new ChangeFeedPosition(history(), node.sequences());
+    public ChangeFeedPosition latestPosition() {
+        return new ChangeFeedPosition(historyId(), node.resumableSequences());
     }
 
     /** The position before the oldest change in the log. */
-    public ChangeFeedPosition oldest() {
-        return new ChangeFeedPosition(history(), log().oldest());
+    public ChangeFeedPosition oldestPosition() {
+        return new ChangeFeedPosition(historyId(), log().oldestSequences());
     }
 
     /**
@@ -89,14 +89,14 @@ public final class ChangeFeed implements AutoCloseable {
      *
      * @throws SynapException INVALID_ARGUMENT if the key's shard has not reached that version
      */
-    public ChangeFeedPosition after(int shard, long version) {
-        long[] sequences = node.sequences().toArray();
+    public ChangeFeedPosition positionAfterVersion(int shard, long version) {
+        long[] sequences = node.resumableSequences().toArray();
         if (version < 0 || version > sequences[shard]) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "no key has had this version");
         }
         boolean lost = requirePersistence().manifest().manifest().isLostSequence(shard, version, sequences[shard]);
         sequences[shard] = version;
-        return new ChangeFeedPosition(lost ? LOST_HISTORY : history(), ShardSequenceVector.of(sequences));
+        return new ChangeFeedPosition(lost ? LOST_HISTORY : historyId(), ShardSequenceVector.of(sequences));
     }
 
     /**
@@ -104,10 +104,10 @@ public final class ChangeFeed implements AutoCloseable {
      *
      * @throws SynapException INVALID_CURSOR if it is malformed or newer than the last change
      */
-    public ChangeFeedPosition parse(String cursor) {
+    public ChangeFeedPosition parseCursor(String cursor) {
         ChangeFeedPosition position = ChangeFeedPosition.parse(cursor);
         // a.isWithin(b) means that no shard's sequence in a exceeds the one in b.
-        if (position.history().equals(history()) && !position.sequences().isWithin(node.sequences())) {
+        if (position.history().equals(historyId()) && !position.sequences().isWithin(node.resumableSequences())) {
             throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor is ahead of the latest change");
         }
         return position;
@@ -119,12 +119,12 @@ public final class ChangeFeed implements AutoCloseable {
      */
     public boolean isRetained(ChangeFeedPosition position) {
         return requirePersistence().manifest().manifest().continues(position.history(), position.sequences())
-                && log().oldest().isWithin(position.sequences());
+                && log().oldestSequences().isWithin(position.sequences());
     }
 
     /** Creates the error for a position that is no longer retained. */
     public SynapException cursorExpiredError() {
-        return ChangeFeedPageReader.cursorExpiredError(oldest());
+        return ChangeFeedPageReader.cursorExpiredError(oldestPosition());
     }
 
     // --- Reading ---
@@ -146,13 +146,13 @@ public final class ChangeFeed implements AutoCloseable {
         CompletableFuture<ChangeFeedPage> completion = new CompletableFuture<>();
         ChangeFeedPageReader pageReader = new ChangeFeedPageReader(
                 filter,
-                new ChangeFeedPosition(history(), from.sequences()),
-                node.sequences(),
+                new ChangeFeedPosition(historyId(), from.sequences()),
+                node.resumableSequences(),
                 limit,
                 System.nanoTime(),
                 waitMillis,
                 completion);
-        add(pageReader);
+        registerReader(pageReader);
         CompletableFuture<ChangeFeedPage> result = completion.whenComplete((_, _) -> onReaderClosed(pageReader));
         // Cancelling the returned future neither cancels its source nor runs the callback above, so do both here.
         var _ = result.whenComplete((_, _) -> {
@@ -172,18 +172,18 @@ public final class ChangeFeed implements AutoCloseable {
     public ChangeFeedSubscription subscribe(
             ChangeFeedPosition from, ChangeFeedFilter filter, ChangeFeedListener listener) {
         ChangeFeedSubscription subscription = new ChangeFeedSubscription(this, filter, from.sequences(), listener);
-        add(subscription);
+        registerReader(subscription);
         return subscription;
     }
 
-    private void add(ChangeFeedReader subscriber) {
+    private void registerReader(ChangeFeedReader subscriber) {
         if (subscribers.size() >= limits.subscribersMax()) {
             throw LimitHitCounter.CHANGE_READERS.recordRefusal(new SynapException(
                     ErrorCode.OVERLOADED, "too many change feed subscribers (feed.subscribers_max)"));
         }
         subscribers.add(subscriber);
         updatePendingLimit();
-        execute(feedLoop -> feedLoop.add(subscriber));
+        submitToLoop(feedLoop -> feedLoop.add(subscriber));
     }
 
     /** Divides the budget for in-flight changes among the subscribers. */
@@ -199,13 +199,13 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     void resume(ChangeFeedSubscription subscription) {
-        execute(feedLoop -> feedLoop.resume(subscription));
+        submitToLoop(feedLoop -> feedLoop.resume(subscription));
     }
 
     /** Ends a subscriber; the thread releases its resources. */
     void onReaderClosed(ChangeFeedReader subscriber) {
         unregister(subscriber);
-        execute(ChangeFeedLoop::sweep);
+        submitToLoop(ChangeFeedLoop::removeFinishedReaders);
     }
 
     /** Removes a subscriber, and divides its share of the in-flight budget among the others. */
@@ -217,7 +217,7 @@ public final class ChangeFeed implements AutoCloseable {
     // --- Metrics ---
 
     /** The number of subscribers, including waiting requests. */
-    public int subscribers() {
+    public int subscriberCount() {
         return subscribers.size();
     }
 
@@ -226,7 +226,7 @@ public final class ChangeFeed implements AutoCloseable {
         if (subscribers.isEmpty()) {
             return 0;
         }
-        ShardSequenceVector applied = node.sequences();
+        ShardSequenceVector applied = node.resumableSequences();
         return subscribers.stream()
                 .mapToLong(subscriber -> subscriber.position().countUntil(applied))
                 .max()
@@ -234,13 +234,13 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     /** The number of changes that were sent, counted for each subscriber. */
-    public long changes() {
-        return changes.sum();
+    public long sentChangeCount() {
+        return sentChangeCounter.sum();
     }
 
     /** The number of gaps that were reported. */
-    public long gaps() {
-        return gaps.sum();
+    public long gapCount() {
+        return gapCounter.sum();
     }
 
     // --- The thread ---
@@ -254,13 +254,13 @@ public final class ChangeFeed implements AutoCloseable {
      * Queues a command, and starts the feed's thread if needed. If no thread runs and the feed is closed or has no
      * subscribers, the command is dropped.
      */
-    private synchronized void execute(Command command) {
+    private synchronized void submitToLoop(Command command) {
         ChangeFeedLoop running = loop;
         if (running == null) {
             if (closed || subscribers.isEmpty()) {
                 return;
             }
-            running = new ChangeFeedLoop(this, requirePersistence(), node, limits, changes, gaps);
+            running = new ChangeFeedLoop(this, requirePersistence(), node, limits, sentChangeCounter, gapCounter);
             loop = running;
             thread = Thread.ofPlatform().name("synap-feed").daemon().start(running);
         }
@@ -275,7 +275,7 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     /** Detaches an idle loop, unless a command is queued. Returns whether its thread may exit. */
-    synchronized boolean tryStopLoop(ChangeFeedLoop stoppingLoop) {
+    synchronized boolean tryDetachLoop(ChangeFeedLoop stoppingLoop) {
         if (!commands.isEmpty()) {
             return false;
         }
@@ -316,11 +316,11 @@ public final class ChangeFeed implements AutoCloseable {
         failAll(new SynapException(ErrorCode.SHUTTING_DOWN));
     }
 
-    String cursor(ShardSequenceVector position) {
-        return new ChangeFeedPosition(history(), position).cursor();
+    String formatCursor(ShardSequenceVector position) {
+        return new ChangeFeedPosition(historyId(), position).cursor();
     }
 
-    private ReplicationHistoryId history() {
+    private ReplicationHistoryId historyId() {
         return requirePersistence().history().id();
     }
 

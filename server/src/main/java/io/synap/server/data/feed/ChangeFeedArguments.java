@@ -90,7 +90,9 @@ final class ChangeFeedArguments {
                 continue;
             }
             if (arguments instanceof JsonObjectReader fields) {
-                return fields.any(name).isArray() ? fields.texts(name, PATTERNS_MAX) : List.of(fields.text(name));
+                return fields.requireNode(name).isArray()
+                        ? fields.texts(name, PATTERNS_MAX)
+                        : List.of(fields.text(name));
             }
             String text = arguments.textOrNull(name);
             List<String> elements = text == null
@@ -109,9 +111,9 @@ final class ChangeFeedArguments {
     /** The position of a cursor; without a cursor, the position after all changes so far. */
     static ChangeFeedPosition position(ChangeFeed feed, @Nullable String cursor) {
         if (cursor == null || cursor.isEmpty()) {
-            return feed.latest();
+            return feed.latestPosition();
         }
-        return cursor.equals(FIRST) ? feed.oldest() : feed.parse(cursor);
+        return cursor.equals(FIRST) ? feed.oldestPosition() : feed.parseCursor(cursor);
     }
 
     /** Like {@link #position}, but falls back to the oldest change if the log has been trimmed past the cursor. */
@@ -126,13 +128,13 @@ final class ChangeFeedArguments {
                     ErrorCode.INVALID_ARGUMENT, "'from_version' requires exactly one key without wildcards");
         }
         int shard = HashSlots.shardOf(keys.getFirst().getBytes(StandardCharsets.UTF_8));
-        return startAtOrOldest(feed, feed.after(shard, version));
+        return startAtOrOldest(feed, feed.positionAfterVersion(shard, version));
     }
 
     private static Start startAtOrOldest(ChangeFeed feed, ChangeFeedPosition position) {
         return feed.isRetained(position)
                 ? new Start(position, /* recovered= */ true)
-                : new Start(feed.oldest(), /* recovered= */ false);
+                : new Start(feed.oldestPosition(), /* recovered= */ false);
     }
 
     private static boolean isPattern(String key) {

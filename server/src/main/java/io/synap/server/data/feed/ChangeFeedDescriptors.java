@@ -43,12 +43,12 @@ public final class ChangeFeedDescriptors {
                     string("name_base64", "The field as base64, if it is not UTF-8.")),
             integer("shard", "The shard of the name."),
             integer("sequence", "The position in the shard. For a key it is the version."),
-            integer("timestamp", "The time of the change.").canonically("time_ms"),
+            integer("timestamp", "The time of the change.").withCanonicalName("time_ms"),
             optional(
                     string("value", "The value of the key after the change."),
                     string("value_base64", "The field as base64, if it is not UTF-8."),
                     CommonCommandFields.ENCODING,
-                    integer("expires_at", "The time at which the key expires.").canonically("expire_at_ms"),
+                    integer("expires_at", "The time at which the key expires.").withCanonicalName("expire_at_ms"),
                     string("from", "The former name of a renamed key."),
                     string("from_base64", "The field as base64, if it is not UTF-8."),
                     string("to", "The new name of a renamed key."),
@@ -74,8 +74,8 @@ public final class ChangeFeedDescriptors {
                     FAMILY, FAMILIES, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS, FEED_CURSOR))
             .returns(pageOf(CHANGE, "The changes, in their order."))
             .with(CommandTrait.WAITS)
-            .at(get("/api/v1/changes")
-                    .about("List the changes after a cursor in their order; with wait_ms, wait for a change."
+            .route(get("/api/v1/changes")
+                    .withSummary("List the changes after a cursor in their order; with wait_ms, wait for a change."
                             + " Without a cursor the list starts now, with cursor=first at the oldest"
                             + " change; 410 if the changes after the cursor were removed.")
                     .query(optional(
@@ -89,6 +89,8 @@ public final class ChangeFeedDescriptors {
     private ChangeFeedDescriptors() {}
 
     private static CommandSpec changes(String verb, String summary) {
-        return ALL.in(CommandFamily.SERVER).read("changes." + verb, summary).rateLimitedAs(RateLimitClass.GENERAL);
+        return ALL.withFamily(CommandFamily.SERVER)
+                .read("changes." + verb, summary)
+                .rateLimitedAs(RateLimitClass.GENERAL);
     }
 }

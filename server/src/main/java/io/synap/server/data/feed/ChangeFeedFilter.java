@@ -51,7 +51,7 @@ public final class ChangeFeedFilter {
     List<byte[]> prefixes() {
         return patterns.isEmpty()
                 ? List.of(new byte[0])
-                : patterns.stream().map(Glob::prefix).toList();
+                : patterns.stream().map(Glob::literalPrefix).toList();
     }
 
     boolean matches(OperationChangeDecoder decoder) {
@@ -68,7 +68,7 @@ public final class ChangeFeedFilter {
             return decoder.objectType() == ChangedObjectType.KV;
         }
         for (int i = 0; i < patterns.size(); i++) {
-            if (patterns.get(i).matches(decoder.name(), decoder.nameLength())) {
+            if (patterns.get(i).matches(decoder.nameAddress(), decoder.nameLength())) {
                 return true;
             }
         }
@@ -82,15 +82,15 @@ public final class ChangeFeedFilter {
                 || permissions.allows(
                         decoder.objectType().domain(),
                         Permission.READ,
-                        EncodedOperation.key(other),
+                        EncodedOperation.keyAddress(other),
                         EncodedOperation.keyLength(other));
-        return readable ? decoder.change() : decoder.change().withoutRenameCounterpart();
+        return readable ? decoder.currentChange() : decoder.currentChange().withoutRenameCounterpart();
     }
 
     private boolean mayRead(OperationChangeDecoder decoder) {
         PermissionDomain domain = decoder.objectType().domain();
         return decoder.hasName()
-                ? permissions.allows(domain, Permission.READ, decoder.name(), decoder.nameLength())
+                ? permissions.allows(domain, Permission.READ, decoder.nameAddress(), decoder.nameLength())
                 : permissions.allowsAny(domain, Permission.READ);
     }
 }

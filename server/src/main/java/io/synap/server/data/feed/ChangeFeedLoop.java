@@ -37,12 +37,12 @@ final class ChangeFeedLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedLoop.class);
 
     /** The maximum number of operations that the shared tailer reads per iteration. */
-    private static final int TAIL_OPERATIONS = 4_096;
+    private static final int LIVE_OPERATIONS_MAX = 4_096;
 
     /** The maximum number of operations per iteration for one reader that is catching up. */
-    private static final int SLICE_OPERATIONS = 1_024;
+    private static final int CATCH_UP_OPERATIONS_MAX = 1_024;
 
-    private static final long SLICE_BYTES = 4 << 20;
+    private static final long CATCH_UP_BYTES_MAX = 4 << 20;
     /** The thread's linger time without readers, since a paging client returns soon. */
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -55,8 +55,8 @@ final class ChangeFeedLoop implements Runnable {
 
     private final DataNode node;
     private final ChangeFeedLimits limits;
-    private final LongAdder changes;
-    private final LongAdder gaps;
+    private final LongAdder sentChangeCounter;
+    private final LongAdder gapCounter;
     private final Runnable wake = this::wake;
 
     /** Readers that wait to catch up. */
@@ -64,7 +64,7 @@ final class ChangeFeedLoop implements Runnable {
     /** The readers that catch up with their own tailer. */
     private final ArrayList<ChangeFeedReader> catchingUp = new ArrayList<>();
     /** The readers that share the tailer at the end of the log. */
-    private final ChangeFeedReaderIndex live = new ChangeFeedReaderIndex();
+    private final ChangeFeedReaderIndex liveReaders = new ChangeFeedReaderIndex();
 
     private @Nullable WalTailer sharedTailer;
     private @Nullable ShardAccessor accessor;
@@ -80,15 +80,15 @@ final class ChangeFeedLoop implements Runnable {
             NodePersistence persistence,
             DataNode node,
             ChangeFeedLimits limits,
-            LongAdder changes,
-            LongAdder gaps) {
+            LongAdder sentChangeCounter,
+            LongAdder gapCounter) {
         this.feed = feed;
         this.log = persistence.log();
         this.history = () -> persistence.history().id();
         this.node = node;
         this.limits = limits;
-        this.changes = changes;
-        this.gaps = gaps;
+        this.sentChangeCounter = sentChangeCounter;
+        this.gapCounter = gapCounter;
     }
 
     // --- From any thread ---
@@ -118,11 +118,11 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Removes readers that have ended. */
-    void sweep() {
+    void removeFinishedReaders() {
         queued.removeIf(ChangeFeedReader::isDone);
         catchingUp.removeIf(ChangeFeedLoop::closeIfDone);
-        live.removeIf(ChangeFeedReader::isDone);
-        if (live.isEmpty()) {
+        liveReaders.removeIf(ChangeFeedReader::isDone);
+        if (liveReaders.isEmpty()) {
             closeSharedTailer();
         }
     }
@@ -140,7 +140,7 @@ final class ChangeFeedLoop implements Runnable {
     @Override
     public void run() {
         thread = Thread.currentThread();
-        accessor = node.newAccess();
+        accessor = node.newAccessor();
         log.onReadable(wake);
         try {
             while (!stopping && runIteration()) {
@@ -162,16 +162,16 @@ final class ChangeFeedLoop implements Runnable {
         for (Runnable next = feed.nextCommand(); next != null; next = feed.nextCommand()) {
             next.run();
         }
-        WalPosition end = log.readableEnd();
+        WalPosition end = log.pollReadableEnd();
         boolean atEnd = readForLiveReaders(end);
         boolean busy = !atEnd;
         startCatchUps(atEnd);
         for (ChangeFeedReader reader : List.copyOf(catchingUp)) {
-            busy |= catchUp(reader, end, atEnd);
+            busy |= readCatchUpSlice(reader, end, atEnd);
         }
-        sweep();
+        removeFinishedReaders();
         long now = System.nanoTime();
-        long nanosUntilDeadline = expireDeadlines(now);
+        long nanosUntilDeadline = fireDueDeadlines(now);
         if (!busy && (queued.isEmpty() || catchingUp.size() >= limits.catchUpsMax())) {
             return awaitWork(now, nanosUntilDeadline);
         }
@@ -180,13 +180,13 @@ final class ChangeFeedLoop implements Runnable {
 
     /** Sleeps until there is work; false if the thread should end. */
     private boolean awaitWork(long now, long nanosUntilDeadline) {
-        boolean hasNoReaders = queued.isEmpty() && catchingUp.isEmpty() && live.isEmpty();
+        boolean hasNoReaders = queued.isEmpty() && catchingUp.isEmpty() && liveReaders.isEmpty();
         if (!hasNoReaders) {
             idle = false;
         } else if (!idle) {
             idle = true;
             idleSinceNanos = now;
-        } else if (now - idleSinceNanos >= LINGER_NANOS && feed.tryStopLoop(this)) {
+        } else if (now - idleSinceNanos >= LINGER_NANOS && feed.tryDetachLoop(this)) {
             return false;
         }
         LockSupport.parkNanos(this, hasNoReaders ? LINGER_NANOS : nanosUntilDeadline);
@@ -194,9 +194,9 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Notifies readers whose deadline has passed; returns the time until the next deadline. */
-    private long expireDeadlines(long now) {
+    private long fireDueDeadlines(long now) {
         long nanosUntilDeadline = Long.MAX_VALUE;
-        for (List<ChangeFeedReader> group : List.of(catchingUp, live.all(), List.copyOf(queued))) {
+        for (List<ChangeFeedReader> group : List.of(catchingUp, liveReaders.all(), List.copyOf(queued))) {
             for (ChangeFeedReader reader : group) {
                 long deadline = reader.deadlineNanos();
                 if (deadline == Long.MAX_VALUE) {
@@ -220,11 +220,11 @@ final class ChangeFeedLoop implements Runnable {
         }
         boolean atEnd = false;
         try {
-            OperationChangeDecoder changeDecoder = decoder(tailer);
-            for (int i = 0; i < TAIL_OPERATIONS && !live.isEmpty() && !atEnd; i++) {
+            OperationChangeDecoder changeDecoder = refreshClockAndGetDecoder(tailer);
+            for (int i = 0; i < LIVE_OPERATIONS_MAX && !liveReaders.isEmpty() && !atEnd; i++) {
                 if (tailer.next(end)) {
-                    changeDecoder.reset(tailer, /* cursors= */ true);
-                    deliver(changeDecoder, tailer);
+                    changeDecoder.beginOperation(tailer, /* cursors= */ true);
+                    offerToLiveReaders(changeDecoder, tailer);
                 } else {
                     atEnd = true;
                 }
@@ -232,39 +232,39 @@ final class ChangeFeedLoop implements Runnable {
         } catch (WalTrimmedException e) {
             // The log was trimmed past the shared tailer. Requeue its readers, so that each catches up separately or is
             // notified of the gap.
-            ShardSequenceVector position = tailer.position();
-            live.all().forEach(reader -> advanceAndFlush(reader, position));
-            queued.addAll(live.all());
-            live.removeIf(_ -> true);
+            ShardSequenceVector position = tailer.consumedSequences();
+            liveReaders.all().forEach(reader -> advanceAndFlush(reader, position));
+            queued.addAll(liveReaders.all());
+            liveReaders.removeIf(_ -> true);
         } catch (IOException | IllegalStateException e) {
-            live.all().forEach(reader -> fail(reader, e));
+            liveReaders.all().forEach(reader -> fail(reader, e));
         }
         flushLive(tailer);
-        return atEnd || live.isEmpty();
+        return atEnd || liveReaders.isEmpty();
     }
 
     /**
      * Offers one operation's changes to the live readers, and pauses readers that are full (cannot accept more
      * changes).
      */
-    private void deliver(OperationChangeDecoder changeDecoder, WalTailer tailer) {
+    private void offerToLiveReaders(OperationChangeDecoder changeDecoder, WalTailer tailer) {
         boolean anyFull = false;
         while (changeDecoder.next()) {
             for (ChangeFeedReader reader : changeDecoder.hasName()
-                    ? live.candidates(changeDecoder.name(), changeDecoder.nameLength())
-                    : live.all()) {
+                    ? liveReaders.candidates(changeDecoder.nameAddress(), changeDecoder.nameLength())
+                    : liveReaders.all()) {
                 if (reader.offer(changeDecoder)) {
-                    changes.increment();
+                    sentChangeCounter.increment();
                     anyFull |= reader.isFull();
                 }
             }
         }
         if (anyFull) {
-            ShardSequenceVector position = tailer.position();
-            live.removeIf(reader -> {
+            ShardSequenceVector position = tailer.consumedSequences();
+            liveReaders.removeIf(reader -> {
                 if (reader.isFull()) {
                     advanceAndFlush(reader, position);
-                    pause(reader);
+                    pauseOrRequeue(reader);
                     return true;
                 }
                 return false;
@@ -275,7 +275,7 @@ final class ChangeFeedLoop implements Runnable {
     /** Records the position that a reader has reached, and delivers its changes. */
     private void advanceAndFlush(ChangeFeedReader reader, ShardSequenceVector position) {
         reader.moveTo(position);
-        flush(reader);
+        awaitSyncAndFlush(reader);
     }
 
     /**
@@ -283,31 +283,31 @@ final class ChangeFeedLoop implements Runnable {
      * change omits the value and relies on the later change. That later write must be durable first, or a crash could
      * leave the reader without any value.
      */
-    private void flush(ChangeFeedReader reader) {
+    private void awaitSyncAndFlush(ChangeFeedReader reader) {
         ShardAccessor currentAccessor = accessor;
         long requiredSync = currentAccessor == null ? 0 : currentAccessor.takeAwaitedPosition();
-        while (requiredSync > node.synced() && !stopping) {
+        while (requiredSync > node.syncedPosition() && !stopping) {
             LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
         }
-        if (requiredSync <= node.synced()) {
+        if (requiredSync <= node.syncedPosition()) {
             reader.flush();
         }
     }
 
     /** Pauses a full reader, or requeues it if it has regained capacity meanwhile. */
-    private void pause(ChangeFeedReader reader) {
+    private void pauseOrRequeue(ChangeFeedReader reader) {
         if (!reader.isDone() && !reader.pause()) {
             queued.add(reader);
         }
     }
 
     private void flushLive(WalTailer tailer) {
-        if (live.isEmpty()) {
+        if (liveReaders.isEmpty()) {
             closeSharedTailer();
             return;
         }
-        ShardSequenceVector position = tailer.position();
-        for (ChangeFeedReader reader : live.all()) {
+        ShardSequenceVector position = tailer.consumedSequences();
+        for (ChangeFeedReader reader : liveReaders.all()) {
             advanceAndFlush(reader, position);
         }
     }
@@ -323,12 +323,14 @@ final class ChangeFeedLoop implements Runnable {
             if (next.isDone()) {
                 continue;
             }
-            if (current != null && sharedTailerAtEnd && current.position().equals(next.position())) {
+            if (current != null
+                    && sharedTailerAtEnd
+                    && current.consumedSequences().equals(next.position())) {
                 promoteToLive(next);
                 continue;
             }
             try {
-                next.attachTailer(log.follow(next.position()));
+                next.attachTailer(log.openTailer(next.position()));
                 catchingUp.add(next);
             } catch (WalTrimmedException e) {
                 handleTrimmedLog(next, e.oldest());
@@ -337,31 +339,33 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Reads a slice for one reader; returns whether there is more to read. */
-    private boolean catchUp(ChangeFeedReader reader, WalPosition end, boolean sharedTailerAtEnd) {
+    private boolean readCatchUpSlice(ChangeFeedReader reader, WalPosition end, boolean sharedTailerAtEnd) {
         WalTailer tailer = reader.tailer();
         if (tailer == null || reader.isDone()) {
             return false;
         }
         boolean atEnd = false;
         try {
-            OperationChangeDecoder changeDecoder = decoder(tailer);
+            OperationChangeDecoder changeDecoder = refreshClockAndGetDecoder(tailer);
             long bytes = 0;
-            for (int i = 0; i < SLICE_OPERATIONS && bytes < SLICE_BYTES && !atEnd && !reader.isFull(); i++) {
+            for (int i = 0;
+                    i < CATCH_UP_OPERATIONS_MAX && bytes < CATCH_UP_BYTES_MAX && !atEnd && !reader.isFull();
+                    i++) {
                 if (tailer.next(end)) {
-                    bytes += EncodedOperation.length(tailer.operation());
-                    changeDecoder.reset(tailer, reader.wantsCursors());
+                    bytes += EncodedOperation.length(tailer.operationAddress());
+                    changeDecoder.beginOperation(tailer, reader.wantsCursors());
                     while (changeDecoder.next()) {
                         if (reader.offer(changeDecoder)) {
-                            changes.increment();
+                            sentChangeCounter.increment();
                         }
                     }
                 } else {
                     atEnd = true;
                 }
             }
-            advanceAndFlush(reader, tailer.position());
+            advanceAndFlush(reader, tailer.consumedSequences());
         } catch (WalTrimmedException e) {
-            advanceAndFlush(reader, tailer.position());
+            advanceAndFlush(reader, tailer.consumedSequences());
             catchingUp.remove(reader);
             reader.closeTailer();
             handleTrimmedLog(reader, e.oldest());
@@ -373,7 +377,7 @@ final class ChangeFeedLoop implements Runnable {
         if (reader.isFull()) {
             catchingUp.remove(reader);
             reader.closeTailer();
-            pause(reader);
+            pauseOrRequeue(reader);
             return true;
         }
         if (atEnd && sharedTailerAtEnd && tailer.isPastStart()) {
@@ -396,13 +400,13 @@ final class ChangeFeedLoop implements Runnable {
                 ChangeFeedReader.close(ownTailer);
             }
         }
-        live.add(reader);
+        liveReaders.add(reader);
         reader.onCaughtUp();
     }
 
     /** Moves a reader past the trimmed part of the log, notifies it of the gap and requeues it. */
     private void handleTrimmedLog(ChangeFeedReader reader, ShardSequenceVector oldest) {
-        gaps.increment();
+        gapCounter.increment();
         reader.moveTo(reader.position().max(oldest));
         reader.onLogTrimmed(oldest);
         queued.add(reader);
@@ -416,12 +420,12 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Refreshes the accessor's clock and returns the shared decoder, which is created on first use. */
-    private OperationChangeDecoder decoder(WalTailer tailer) {
+    private OperationChangeDecoder refreshClockAndGetDecoder(WalTailer tailer) {
         ShardAccessor currentAccessor = accessor;
         if (currentAccessor == null) {
             throw new IllegalStateException("the feed's thread does not run");
         }
-        currentAccessor.tick();
+        currentAccessor.refreshClockAndBudget();
         OperationChangeDecoder current = decoder;
         if (current == null) {
             current = new OperationChangeDecoder(currentAccessor, history, tailer);

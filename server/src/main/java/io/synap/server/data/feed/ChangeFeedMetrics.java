@@ -10,7 +10,7 @@ public record ChangeFeedMetrics(ChangeFeed feed) implements MetricSource {
         families.gauge(
                 "feed_subscribers",
                 "Readers of the change feed, including waiting requests.",
-                points -> points.add(feed.subscribers()));
+                points -> points.add(feed.subscriberCount()));
         families.gauge(
                 "feed_lag_operations",
                 "Operations that the slowest reader of the change feed has not received.",
@@ -18,10 +18,10 @@ public record ChangeFeedMetrics(ChangeFeed feed) implements MetricSource {
         families.counter(
                 "feed_changes_total",
                 "Changes that were sent, counted for each subscriber.",
-                points -> points.add(feed.changes()));
+                points -> points.add(feed.sentChangeCount()));
         families.counter(
                 "feed_gaps_total",
                 "How often a reader missed changes that were no longer stored.",
-                points -> points.add(feed.gaps()));
+                points -> points.add(feed.gapCount()));
     }
 }

@@ -87,7 +87,7 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
 
     @Override
     void onLogTrimmed(ShardSequenceVector oldest) {
-        listener.onGap(feed.cursor(position()));
+        listener.onGap(feed.formatCursor(position()));
     }
 
     @Override

@@ -46,7 +46,7 @@ final class ChangeJsonWriter {
     /** Writes the members for the hivellm/synap-compatible API: a message of a topic whose name contains the key. */
     void writeCompatMembers(ResultEncoder out, ChangeFeedEntry change) {
         out.name("message_id").text(change.shard() + "-" + change.sequence());
-        out.name("topic").text(WATCH_TOPIC + BinaryNameEscaper.of(change.name()));
+        out.name("topic").text(WATCH_TOPIC + BinaryNameEscaper.escape(change.name()));
         out.name("payload").beginObject();
         writeKey(out, change);
         detail(out, change.detail());

@@ -36,7 +36,7 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
         List<String> keys = ChangeFeedArguments.texts(arguments, ChangeFeedDescriptors.KEYS.name());
         ChangeFeedFilter filter = ChangeFeedArguments.keyFilter(call, keys);
         long shards = ChangeFeedArguments.shards(keys);
-        accessor.ensureServed(shards);
+        accessor.requireShardsServed(shards);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
         // The cursor takes precedence: a client that reconnects with one may still have its original from_version in
         // the URL.
@@ -48,14 +48,14 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
         if (hasMigratedSince(start, shards)) {
             // The log lacks the changes that other groups made, and its entries from before the shard's migration are
             // stale.
-            start = new ChangeFeedArguments.Start(feed.latest(), /* recovered= */ false);
+            start = new ChangeFeedArguments.Start(feed.latestPosition(), /* recovered= */ false);
         }
         ChangeFeedClientSubscription subscription =
                 new ChangeFeedClientSubscription(feed, start.position(), start.recovered(), filter, eventCache, sink);
         subscription.endOnShardMove(accessor.groups().moveNotifier(), shards);
         // Check again, because a shard may have migrated before the watch was registered.
         try {
-            accessor.ensureServed(shards);
+            accessor.requireShardsServed(shards);
         } catch (SynapException e) {
             subscription.close();
             throw e;
@@ -67,8 +67,8 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
         boolean moved = false;
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             int index = Long.numberOfTrailingZeros(remaining);
-            if (accessor.shard(index).placement().moves() > 0) {
-                long arrivalSequence = accessor.openAt(index).lastMigrationSequence();
+            if (accessor.shard(index).placement().epoch() > 0) {
+                long arrivalSequence = accessor.openShardOrPlaceholder(index).lastMigrationSequence();
                 accessor.close();
                 moved |= start.position().sequences().get(index) < arrivalSequence;
             }

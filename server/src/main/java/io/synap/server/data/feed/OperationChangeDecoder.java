@@ -31,7 +31,7 @@ final class OperationChangeDecoder {
     static final int VALUE_BYTES_MAX = 64 * 1024;
 
     /** The encoded size of one acknowledged message in a QUEUE_ACK operation. */
-    private static final int RECEIPT_BYTES = Long.BYTES + Integer.BYTES;
+    private static final int ACK_ENTRY_BYTES = Long.BYTES + Integer.BYTES;
 
     private final ShardAccessor accessor;
     private final Supplier<ReplicationHistoryId> history;
@@ -49,14 +49,14 @@ final class OperationChangeDecoder {
     private @Nullable KeyspaceEventType event;
 
     /** Whether the operation is an ADVANCE whose body lists expired keys. */
-    private boolean isExpiry;
+    private boolean listsExpiredKeys;
 
     /** Whether the current operation has no further changes. */
     private boolean isExhausted;
 
     // The type of the object that the current change affects.
     private ChangedObjectType objectType = ChangedObjectType.SYSTEM;
-    private long name;
+    private long nameAddress;
     private int nameLength;
     private boolean isLastChange;
     private @Nullable ChangeFeedEntry cachedChange;
@@ -68,15 +68,15 @@ final class OperationChangeDecoder {
     }
 
     /** Starts to decode the tailer's current operation; {@link #next} moves to its first change. */
-    void reset(WalTailer source, boolean cursors) {
+    void beginOperation(WalTailer source, boolean cursors) {
         tailer = source;
         withCursors = cursors;
-        operation = source.operation();
+        operation = source.operationAddress();
         type = EncodedOperation.type(operation);
         event = KeyspaceEventType.of(operation);
-        isExpiry = type == OperationType.ADVANCE && EncodedOperation.valueLength(operation) > 0;
-        if (isExpiry) {
-            body.of(operation);
+        listsExpiredKeys = type == OperationType.ADVANCE && EncodedOperation.valueLength(operation) > 0;
+        if (listsExpiredKeys) {
+            body.wrap(operation);
         }
         // These operations produce no change: internal bookkeeping (skipped sequences, stored replies, moving events to
         // disk, migrations, system records), and operations marked as having no keyspace event. A flush or swap is
@@ -97,7 +97,7 @@ final class OperationChangeDecoder {
 
     /** Whether the next part of the record does the same in a later shard. */
     private boolean isRepeatedInNextPart() {
-        long next = tailer.part() + 1 < tailer.parts() ? tailer.operation(tailer.part() + 1) : 0;
+        long next = tailer.partIndex() + 1 < tailer.partCount() ? tailer.operationAddress(tailer.partIndex() + 1) : 0;
         return next != 0 && EncodedOperation.type(next) == type && EncodedOperation.database(next) == database();
     }
 
@@ -115,14 +115,14 @@ final class OperationChangeDecoder {
         if (isExhausted) {
             return false;
         }
-        if (isExpiry) {
+        if (listsExpiredKeys) {
             objectType = ChangedObjectType.KV;
-            name = body.shortBytes();
-            nameLength = body.bytesLength();
+            nameAddress = body.nextShortBytesAddress();
+            nameLength = body.lastBytesLength();
             isExhausted = !body.hasMore();
         } else {
             objectType = ChangeOperationNames.family(type);
-            name = EncodedOperation.key(operation);
+            nameAddress = EncodedOperation.keyAddress(operation);
             nameLength = EncodedOperation.keyLength(operation);
             isExhausted = true;
         }
@@ -136,11 +136,11 @@ final class OperationChangeDecoder {
 
     /** Whether the change affects one named object, rather than a whole database or the system. */
     boolean hasName() {
-        return isExpiry || (!affectsWholeDatabase() && objectType != ChangedObjectType.SYSTEM);
+        return listsExpiredKeys || (!affectsWholeDatabase() && objectType != ChangedObjectType.SYSTEM);
     }
 
-    long name() {
-        return name;
+    long nameAddress() {
+        return nameAddress;
     }
 
     int nameLength() {
@@ -148,20 +148,20 @@ final class OperationChangeDecoder {
     }
 
     /** The change as an object, which all readers share. */
-    ChangeFeedEntry change() {
+    ChangeFeedEntry currentChange() {
         ChangeFeedEntry entry = cachedChange;
         if (entry == null) {
             entry = new ChangeFeedEntry(
                     objectType,
                     operationName(),
                     database(),
-                    Bytes.of(RawMemory.toArray(name, nameLength)),
+                    Bytes.of(RawMemory.toArray(nameAddress, nameLength)),
                     tailer.shard(),
                     tailer.sequence(),
                     accessor.toWall(tailer.time()),
                     detail(),
                     withCursors && isLastChange
-                            ? new ChangeFeedPosition(history.get(), tailer.position()).cursor()
+                            ? new ChangeFeedPosition(history.get(), tailer.consumedSequences()).cursor()
                             : "");
             cachedChange = entry;
         }
@@ -173,9 +173,10 @@ final class OperationChangeDecoder {
             return event.text();
         }
         return switch (type) {
-            case OperationType.ADVANCE -> isExpiry ? ChangeOperationNames.EXPIRED : ChangeOperationNames.of(type);
+            case OperationType.ADVANCE ->
+                listsExpiredKeys ? ChangeOperationNames.EXPIRED : ChangeOperationNames.of(type);
             case OperationType.DELETE -> {
-                if (EncodedOperation.has(operation, OperationFlags.EVICTED)) {
+                if (EncodedOperation.hasFlag(operation, OperationFlags.EVICTED)) {
                     yield ChangeOperationNames.EVICTED;
                 }
                 yield event == KeyspaceEventType.RENAME_FROM
@@ -187,7 +188,7 @@ final class OperationChangeDecoder {
             case OperationType.ROOM_DELETE, OperationType.ROOM_LEFT ->
                 event == KeyspaceEventType.RENAME_FROM ? ChangeOperationNames.RENAMED : ChangeOperationNames.of(type);
             case OperationType.EXPIRE -> {
-                if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
+                if (!EncodedOperation.hasFlag(operation, OperationFlags.HAS_DEADLINE)) {
                     yield ChangeOperationNames.PERSISTED;
                 }
                 yield deletesImmediately() ? ChangeOperationNames.DELETED : ChangeOperationNames.of(type);
@@ -199,7 +200,7 @@ final class OperationChangeDecoder {
     /** A deadline in the past deletes the key. */
     private boolean deletesImmediately() {
         return type == OperationType.EXPIRE
-                && EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)
+                && EncodedOperation.hasFlag(operation, OperationFlags.HAS_DEADLINE)
                 && EncodedOperation.deadline(operation) <= tailer.time();
     }
 
@@ -212,10 +213,10 @@ final class OperationChangeDecoder {
             return 0;
         }
         int step = event == KeyspaceEventType.RENAME_TO ? 1 : -1;
-        for (int part = tailer.part() + step; part >= 0 && part < tailer.parts(); part += step) {
-            if (KeyspaceEventType.of(tailer.operation(part))
+        for (int part = tailer.partIndex() + step; part >= 0 && part < tailer.partCount(); part += step) {
+            if (KeyspaceEventType.of(tailer.operationAddress(part))
                     == (step > 0 ? KeyspaceEventType.RENAME_FROM : KeyspaceEventType.RENAME_TO)) {
-                return tailer.operation(part);
+                return tailer.operationAddress(part);
             }
         }
         return 0;
@@ -224,30 +225,30 @@ final class OperationChangeDecoder {
     private Detail detail() {
         long other = renameCounterpart();
         if (other == 0) {
-            return content();
+            return contentDetail();
         }
         return event == KeyspaceEventType.RENAME_TO
-                ? new Detail.RenamedFrom(key(other), content())
-                : new Detail.RenamedTo(key(other));
+                ? new Detail.RenamedFrom(copyKeyOf(other), contentDetail())
+                : new Detail.RenamedTo(copyKeyOf(other));
     }
 
-    private Detail content() {
+    private Detail contentDetail() {
         return switch (type) {
             case OperationType.SET -> detailOfSet();
             case OperationType.COLLECTION -> new Detail.Collection(CollectionOperationWriter.type(operation));
-            case OperationType.EXPIRE -> deletesImmediately() ? new Detail.None() : currentValue();
+            case OperationType.EXPIRE -> deletesImmediately() ? new Detail.None() : storedValueOrSuperseded();
             case OperationType.INCREMENT,
                     OperationType.INCREMENT_FLOAT,
                     OperationType.APPEND,
                     OperationType.SET_RANGE,
-                    OperationType.TAKE -> currentValue();
+                    OperationType.TAKE -> storedValueOrSuperseded();
             case OperationType.QUEUE_PUBLISH -> new Detail.Count(QueueOperationCodec.messageCount(operation));
-            case OperationType.QUEUE_ACK -> new Detail.Count(EncodedOperation.valueLength(operation) / RECEIPT_BYTES);
+            case OperationType.QUEUE_ACK -> new Detail.Count(EncodedOperation.valueLength(operation) / ACK_ENTRY_BYTES);
             case OperationType.ROOM_APPEND -> new Detail.Count(eventCount());
             default -> {
                 // This range holds the consumer group operations, whose body starts with the group's name.
                 if (type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST) {
-                    yield new Detail.InGroup(Bytes.of(body.of(operation).array()));
+                    yield new Detail.InGroup(Bytes.of(body.wrap(operation).getByteArray()));
                 }
                 yield new Detail.None();
             }
@@ -257,24 +258,25 @@ final class OperationChangeDecoder {
     /** Returns the value of a SET. A {@code LongValue} stands for a value that is too large to include. */
     private Detail detailOfSet() {
         // With KEEPTTL the operation does not contain the expiry time, so prefer the stored key.
-        Detail value =
-                EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE) ? currentValue() : new Detail.None();
+        Detail value = EncodedOperation.hasFlag(operation, OperationFlags.KEEP_DEADLINE)
+                ? storedValueOrSuperseded()
+                : new Detail.None();
         if (!(value instanceof Detail.Value) && !(value instanceof Detail.LongValue)) {
             long deadline = accessor.toWall(EncodedOperation.deadline(operation));
             int length = EncodedOperation.valueLength(operation);
             value = length > VALUE_BYTES_MAX
                     ? new Detail.LongValue(length, deadline)
                     : new Detail.Value(
-                            Bytes.of(RawMemory.toArray(EncodedOperation.value(operation), length)), deadline);
+                            Bytes.of(RawMemory.toArray(EncodedOperation.valueAddress(operation), length)), deadline);
         }
         return value;
     }
 
     /** Returns the key's current value if this operation wrote it, otherwise {@link Detail.Superseded}. */
-    private Detail currentValue() {
-        accessor.select(database());
+    private Detail storedValueOrSuperseded() {
+        accessor.selectDatabase(database());
         // Read the local shard even if it has since migrated to another group.
-        long entry = accessor.openAt(tailer.shard()).peek(name, nameLength, accessor.now());
+        long entry = accessor.openShardOrPlaceholder(tailer.shard()).peek(nameAddress, nameLength, accessor.now());
         try {
             if (entry == 0 || KeyValueEntry.version(entry) != tailer.sequence()) {
                 return new Detail.Superseded();
@@ -297,15 +299,15 @@ final class OperationChangeDecoder {
 
     private int eventCount() {
         int count = 0;
-        appendCursor.of(operation);
+        appendCursor.wrap(operation);
         while (appendCursor.next()) {
             count++;
         }
         return count;
     }
 
-    private static Bytes key(long encodedOperation) {
+    private static Bytes copyKeyOf(long encodedOperation) {
         return Bytes.of(RawMemory.toArray(
-                EncodedOperation.key(encodedOperation), EncodedOperation.keyLength(encodedOperation)));
+                EncodedOperation.keyAddress(encodedOperation), EncodedOperation.keyLength(encodedOperation)));
     }
 }

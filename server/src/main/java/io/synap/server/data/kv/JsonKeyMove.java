@@ -32,7 +32,7 @@ final class JsonKeyMove implements SlicedReplyWriter {
     }
 
     void start(CommandCall call) {
-        staged = moveService.stage(request);
+        staged = moveService.beginStagingIfLarge(request);
         if (!write(call.out())) {
             call.holdLaterCommands();
             call.defer(this);
@@ -48,7 +48,7 @@ final class JsonKeyMove implements SlicedReplyWriter {
         try {
             hasMoreWork = staged != null && !stageSlice(staged);
             if (!hasMoreWork) {
-                adapter.ensureLogCapacity(moveService.logBytes(request));
+                adapter.ensureLogCapacity(moveService.estimateLogBytes(request));
                 replies.writeMoveResult(out, staged == null ? moveService.execute(request) : staged.execute());
             }
             return !hasMoreWork;
@@ -61,7 +61,7 @@ final class JsonKeyMove implements SlicedReplyWriter {
 
     private static boolean stageSlice(KeyMoveService.StagedMove move) {
         long start = System.nanoTime();
-        while (!move.step()) {
+        while (!move.stageNextChunk()) {
             if (System.nanoTime() - start > EventLoopTimeSlices.SLICE_NANOS) {
                 return false;
             }

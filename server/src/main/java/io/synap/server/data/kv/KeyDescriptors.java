@@ -36,25 +36,25 @@ public final class KeyDescriptors {
     // These routes have handlers of their own.
     static final CommandRoute DELETE_ROUTE = CommandRoute.delete("/api/v1/kv/{key}")
             .withPreconditions()
-            .about("Delete a key: 204, or 404 if it is absent.")
+            .withSummary("Delete a key: 204, or 404 if it is absent.")
             .query(FieldSchema.NONE)
             .returns(FieldSchema.NONE);
 
     static final CommandRoute RENAME_ROUTE = CommandRoute.post("/api/v1/kv/{key}/rename")
-            .about("Rename a key.")
+            .withSummary("Rename a key.")
             .requestBody(DESTINATION, optional(KvFields.RENAME_NX))
             .returns(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION);
 
     static final CommandRoute TYPE_ROUTE = CommandRoute.get("/api/v1/kv/{key}/type")
-            .about("Return the type of a value, or none.")
+            .withSummary("Return the type of a value, or none.")
             .returns(KvFields.VALUE_TYPE);
 
     static final CommandRoute EXISTS_ROUTE = CommandRoute.get("/api/v1/kv/{key}/exists")
-            .about("Return whether a key exists.")
+            .withSummary("Return whether a key exists.")
             .returns(KvFields.EXISTS);
 
     static final CommandRoute EXPIRE_ROUTE = CommandRoute.post("/api/v1/kv/{key}/expire")
-            .about("Set the expiry of a key.")
+            .withSummary("Set the expiry of a key.")
             .requestBody(optional(
                     KvFields.TTL_MS,
                     KvFields.TTL,
@@ -68,15 +68,15 @@ public final class KeyDescriptors {
             .returns(KvFields.APPLIED);
 
     static final CommandRoute TTL_ROUTE = CommandRoute.get("/api/v1/kv/{key}/ttl")
-            .about("Return the remaining time to live of a key; null if it has no expiry.")
+            .withSummary("Return the remaining time to live of a key; null if it has no expiry.")
             .returns(KvFields.EXPIRY_TIMES);
 
     static final CommandRoute PERSIST_ROUTE = CommandRoute.post("/api/v1/kv/{key}/persist")
-            .about("Remove the expiry of a key.")
+            .withSummary("Remove the expiry of a key.")
             .returns(KvFields.APPLIED);
 
-    static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/kv")
-            .about("List keys by prefix or glob in pages.")
+    static final CommandRoute LIST_KEYS_ROUTE = CommandRoute.get("/api/v1/kv")
+            .withSummary("List keys by prefix or glob in pages.")
             .query(
                     optional(CommonCommandFields.PREFIX, KvFields.PATTERN),
                     CommonCommandFields.PAGING,
@@ -84,20 +84,20 @@ public final class KeyDescriptors {
             .returns(pageOf(KvFields.KEY_INFO, "The keys. A page can be short or empty although more follow."));
 
     static final CommandRoute FLUSH_ROUTE = CommandRoute.delete("/api/v1/kv")
-            .about("Delete all keys; requires confirm=all.")
+            .withSummary("Delete all keys; requires confirm=all.")
             .query(KvFields.CONFIRM);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
-    private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
+    private static final CommandGroup SINGLE_KEY = ALL.onResource(ResourceKind.KEY, KEY);
 
     /** Single-key commands whose retries are deduplicated within a client session. */
     private static final CommandGroup DEDUPLICATED =
-            ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
+            SINGLE_KEY.withDefaults(command -> command.withRetrySafety(RetrySafety.IN_SESSION));
 
     /** Commands that apply to keys of any value type. */
-    private static final CommandGroup GENERIC = ALL.in(CommandFamily.KEY);
+    private static final CommandGroup GENERIC = ALL.withFamily(CommandFamily.KEY);
 
-    private static final CommandGroup TWO_KEYS = GENERIC.of(ResourceKind.KEY, SOURCE, DESTINATION)
+    private static final CommandGroup TWO_KEYS = GENERIC.onResource(ResourceKind.KEY, SOURCE, DESTINATION)
             .withDefaults(
                     command -> command.returns(KvFields.RENAME_OR_COPY_RESULT).pathVariables(KEY));
 
@@ -106,72 +106,74 @@ public final class KeyDescriptors {
             .takes(optional(KvFields.DEL_IF_VERSION))
             .returns(CommonCommandFields.DELETED, KEY)
             .redis("DEL", -2, KeySpec.ALL)
-            .countedAs("delete")
-            .at(DELETE_ROUTE)
-            .at(CommandRoute.delete("/kv/del/{key}").compatible().about("Delete a key."));
+            .withMetricLabel("delete")
+            .route(DELETE_ROUTE)
+            .route(CommandRoute.delete("/kv/del/{key}").compatible().withSummary("Delete a key."));
     static final CommandSpec UNLINK =
             DEDUPLICATED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST);
     static final CommandSpec MDEL = ALL.write("kv.mdel", "Removes several keys.")
             .takes(KvFields.KEYS)
             .returns(integer("deleted", "The number of deleted keys."))
-            .of(ResourceKind.KEY, KvFields.KEYS)
-            .retried(RetrySafety.IN_SESSION)
-            .at(CommandRoute.post("/api/v1/kv/mdel"));
-    static final CommandSpec EXISTS = ON_KEY.read("kv.exists", "Counts the keys that exist.")
+            .onResource(ResourceKind.KEY, KvFields.KEYS)
+            .withRetrySafety(RetrySafety.IN_SESSION)
+            .route(CommandRoute.post("/api/v1/kv/mdel"));
+    static final CommandSpec EXISTS = SINGLE_KEY
+            .read("kv.exists", "Counts the keys that exist.")
             .returns(KEY, KvFields.EXISTS)
             .redis("EXISTS", -2, KeySpec.ALL, FAST);
-    static final CommandSpec TOUCH = ON_KEY.read("kv.touch", "Counts the keys that exist, and marks them as used.")
+    static final CommandSpec TOUCH = SINGLE_KEY
+            .read("kv.touch", "Counts the keys that exist, and marks them as used.")
             .takes(optional(KEY, KvFields.KEYS))
             .returns(CommonCommandFields.COUNT)
             .redis("TOUCH", -2, KeySpec.ALL, FAST)
             .with(CommandTrait.ON_LEADER)
-            .countedAs("exists");
-    static final CommandSpec KEY_RENAME = TWO_KEYS.modify("key.rename", "Renames a key.")
+            .withMetricLabel("exists");
+    static final CommandSpec KEY_RENAME = TWO_KEYS.readWrite("key.rename", "Renames a key.")
             .redis("RENAME", 3, KeySpec.TWO)
             .with(CommandTrait.NEEDS_DISK)
-            .at(RENAME_ROUTE)
-            .at(CommandRoute.post("/key/{key}/rename").compatible().requestBody(optional(SOURCE), DESTINATION));
-    static final CommandSpec KEY_RENAMENX = TWO_KEYS.modify(
+            .route(RENAME_ROUTE)
+            .route(CommandRoute.post("/key/{key}/rename").compatible().requestBody(optional(SOURCE), DESTINATION));
+    static final CommandSpec KEY_RENAMENX = TWO_KEYS.readWrite(
                     "key.renamenx", "Renames a key, if no key has the new name.")
             .redis("RENAMENX", 3, KeySpec.TWO, FAST)
             .with(CommandTrait.NEEDS_DISK)
-            .countedAs("rename")
-            .at(CommandRoute.post("/key/{key}/renamenx").compatible().requestBody(optional(SOURCE), DESTINATION));
-    static final CommandSpec KEY_COPY = TWO_KEYS.modify("key.copy", "Copies a value to another key.")
+            .withMetricLabel("rename")
+            .route(CommandRoute.post("/key/{key}/renamenx").compatible().requestBody(optional(SOURCE), DESTINATION));
+    static final CommandSpec KEY_COPY = TWO_KEYS.readWrite("key.copy", "Copies a value to another key.")
             .takes(optional(REPLACE))
             .redis("COPY", -3, KeySpec.TWO, DENYOOM)
-            .at(CommandRoute.post("/api/v1/kv/{key}/copy")
-                    .about("Copy a value to another key.")
+            .route(CommandRoute.post("/api/v1/kv/{key}/copy")
+                    .withSummary("Copy a value to another key.")
                     .requestBody(DESTINATION, optional(REPLACE))
                     .returns(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION))
-            .at(CommandRoute.post("/key/{key}/copy")
+            .route(CommandRoute.post("/key/{key}/copy")
                     .compatible()
                     .requestBody(optional(SOURCE), DESTINATION, optional(REPLACE)));
     static final CommandSpec KEY_TYPE = GENERIC.read("key.type", "Returns the type of a value.")
             .returns(KEY, KvFields.VALUE_TYPE)
-            .of(ResourceKind.KEY, KEY)
+            .onResource(ResourceKind.KEY, KEY)
             .redis("TYPE", 2, KeySpec.ONE, FAST)
-            .at(TYPE_ROUTE)
-            .at(CommandRoute.get("/key/{key}/type").compatible());
+            .route(TYPE_ROUTE)
+            .route(CommandRoute.get("/key/{key}/type").compatible());
     static final CommandSpec KEY_EXISTS = GENERIC.read("key.exists", "Returns whether a key exists.")
             .returns(KEY, KvFields.EXISTS)
-            .of(ResourceKind.KEY, KEY)
-            .at(EXISTS_ROUTE)
-            .at(CommandRoute.get("/key/{key}/exists").compatible());
+            .onResource(ResourceKind.KEY, KEY)
+            .route(EXISTS_ROUTE)
+            .route(CommandRoute.get("/key/{key}/exists").compatible());
     static final CommandSpec KEY_RANDOMKEY = GENERIC.read("key.randomkey", "Returns a random key.")
             .returns(string("key", "A random key; null if there is none.").orNull())
             .redis("RANDOMKEY", 1, KeySpec.NONE)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(CommandRoute.get("/key/randomkey").compatible());
-    static final CommandSpec OBJECT = GENERIC.other(Permission.READ, "key.object", "Shows how a value is stored.")
+            .route(CommandRoute.get("/key/randomkey").compatible());
+    static final CommandSpec OBJECT = GENERIC.declare(Permission.READ, "key.object", "Shows how a value is stored.")
             .redisOnly("OBJECT", -2, KeySpec.NONE);
     static final CommandSpec MEMORY_USAGE = GENERIC.read("memory.usage", "Returns how much memory a key takes.")
             .returns(
                     KEY,
                     integer("bytes", "The memory of the key and its value."),
                     string("human", "The memory usage in human-readable form."))
-            .of(ResourceKind.KEY, KEY)
-            .at(CommandRoute.get("/memory/{key}/usage").compatible());
+            .onResource(ResourceKind.KEY, KEY)
+            .route(CommandRoute.get("/memory/{key}/usage").compatible());
     public static final CommandSpec DUMP =
             GENERIC.read("key.dump", "Returns a value in the RDB format.").redisOnly("DUMP", 2, KeySpec.ONE);
     public static final CommandSpec RESTORE = GENERIC.write("key.restore", "Creates a key from a DUMP payload.")
@@ -186,7 +188,7 @@ public final class KeyDescriptors {
             .write("kv.pexpire", "Sets the TTL of a key in milliseconds.")
             .variantOf(EXPIRE)
             .redis("PEXPIRE", -3, KeySpec.ONE, FAST)
-            .at(EXPIRE_ROUTE);
+            .route(EXPIRE_ROUTE);
     static final CommandSpec EXPIREAT = DEDUPLICATED
             .write("kv.expireat", "Sets the expiry of a key as a Unix time in seconds.")
             .variantOf(EXPIRE)
@@ -195,30 +197,34 @@ public final class KeyDescriptors {
             .write("kv.pexpireat", "Sets the expiry of a key as a Unix time in milliseconds.")
             .variantOf(EXPIRE)
             .redis("PEXPIREAT", -3, KeySpec.ONE, FAST);
-    static final CommandSpec EXPIRETIME = ON_KEY.read("kv.expiretime", "Returns when a key expires, in seconds.")
-            .returns(KvFields.REMAINING_TIME)
+    static final CommandSpec EXPIRETIME = SINGLE_KEY
+            .read("kv.expiretime", "Returns when a key expires, in seconds.")
+            .returns(KvFields.TTL_RESULT)
             .redis("EXPIRETIME", 2, KeySpec.ONE, FAST)
-            .countedAs("ttl");
-    static final CommandSpec PEXPIRETIME = ON_KEY.read("kv.pexpiretime", "Returns when a key expires, in milliseconds.")
+            .withMetricLabel("ttl");
+    static final CommandSpec PEXPIRETIME = SINGLE_KEY
+            .read("kv.pexpiretime", "Returns when a key expires, in milliseconds.")
             .variantOf(EXPIRETIME)
             .redis("PEXPIRETIME", 2, KeySpec.ONE, FAST);
-    static final CommandSpec TTL = ON_KEY.read("kv.ttl", "Returns the remaining TTL of a key in seconds.")
-            .returns(KvFields.REMAINING_TIME)
+    static final CommandSpec TTL = SINGLE_KEY
+            .read("kv.ttl", "Returns the remaining TTL of a key in seconds.")
+            .returns(KvFields.TTL_RESULT)
             .redis("TTL", 2, KeySpec.ONE, FAST);
-    static final CommandSpec PTTL = ON_KEY.read("kv.pttl", "Returns the remaining TTL of a key in milliseconds.")
+    static final CommandSpec PTTL = SINGLE_KEY
+            .read("kv.pttl", "Returns the remaining TTL of a key in milliseconds.")
             .variantOf(EXPIRETIME)
             .redis("PTTL", 2, KeySpec.ONE, FAST)
-            .at(TTL_ROUTE);
+            .route(TTL_ROUTE);
     static final CommandSpec PERSIST = DEDUPLICATED
             .write("kv.persist", "Removes the time at which a key expires.")
             .returns(KvFields.EXPIRY_CHANGED)
             .redis("PERSIST", 2, KeySpec.ONE, FAST)
-            .at(PERSIST_ROUTE);
+            .route(PERSIST_ROUTE);
     static final CommandSpec SCAN = ALL.read("kv.scan", "Returns keys page by page.")
             .takes(optional(CommonCommandFields.PREFIX, KvFields.PATTERN), CommonCommandFields.PAGING)
             .returns(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
             .redis("SCAN", -2, KeySpec.NONE)
-            .at(PAGE_ROUTE);
+            .route(LIST_KEYS_ROUTE);
     static final CommandSpec KEYS = ALL.read("kv.keys", "Returns the keys that match a pattern.")
             .takes(optional(CommonCommandFields.PREFIX, KvFields.PATTERN), CommonCommandFields.PAGING)
             .returns(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
@@ -231,20 +237,20 @@ public final class KeyDescriptors {
     static final CommandSpec STATS = ALL.read("kv.stats", "Returns statistics for all keys.")
             .returns(KvFields.KEY_STATS)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(CommandRoute.get("/api/v1/kv-stats"))
-            .at(CommandRoute.get("/kv/stats").compatible());
-    static final CommandSpec MOVE = GENERIC.modify("key.move", "Moves a key to another database.")
+            .route(CommandRoute.get("/api/v1/kv-stats"))
+            .route(CommandRoute.get("/kv/stats").compatible());
+    static final CommandSpec MOVE = GENERIC.readWrite("key.move", "Moves a key to another database.")
             .redisOnly("MOVE", 3, KeySpec.ONE, FAST)
             .with(CommandTrait.NEEDS_DISK);
-    static final CommandSpec SWAPDB = ALL.modify("kv.swapdb", "Exchanges two databases.")
+    static final CommandSpec SWAPDB = ALL.readWrite("kv.swapdb", "Exchanges two databases.")
             .redisOnly("SWAPDB", 3, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS);
     static final CommandSpec FLUSHALL = ALL.write("kv.flushall", "Removes all keys.")
             .returns(KvFields.FLUSHED_COUNT)
             .redis("FLUSHALL", -1, KeySpec.NONE)
-            .countedAs("flush")
+            .withMetricLabel("flush")
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS)
-            .at(FLUSH_ROUTE);
+            .route(FLUSH_ROUTE);
     static final CommandSpec FLUSHDB = ALL.write("kv.flushdb", "Removes the keys of one database.")
             .variantOf(FLUSHALL)
             .redis("FLUSHDB", -1, KeySpec.NONE)

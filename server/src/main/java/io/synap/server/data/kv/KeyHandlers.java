@@ -33,7 +33,7 @@ final class KeyHandlers {
     void register(CommandRegistry registry) {
         registry.add(KeyDescriptors.DEL, this::delete)
                 .add(KeyDescriptors.UNLINK, this::delete)
-                .add(KeyDescriptors.MDEL, multiKey::delete)
+                .add(KeyDescriptors.MDEL, multiKey::deleteAndRespond)
                 .add(KeyDescriptors.EXISTS, this::exists)
                 .add(KeyDescriptors.TOUCH, this::touch)
                 .add(KeyDescriptors.EXPIRE, call -> expire(call, TtlArgumentParser.requireDeadline(call.payload())))
@@ -54,7 +54,7 @@ final class KeyHandlers {
                 .add(KeyDescriptors.KEY_RENAME, call -> rename(call, /* onlyIfAbsent= */ false))
                 .add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, /* onlyIfAbsent= */ true))
                 .add(KeyDescriptors.KEY_COPY, this::copy)
-                .add(KeyDescriptors.KEY_RANDOMKEY, replies::randomKey)
+                .add(KeyDescriptors.KEY_RANDOMKEY, replies::respondWithRandomKey)
                 .add(KeyDescriptors.MEMORY_USAGE, this::memoryUsage);
     }
 
@@ -80,12 +80,12 @@ final class KeyHandlers {
     /** Counts the keys that exist and marks them as used. */
     private void touch(CommandCall call) {
         if (!call.payload().has(KvFields.KEYS)) {
-            touchAndReply(call, List.of(call.payload().any(KvFields.KEY)));
+            touchAndReply(call, List.of(call.payload().requireNode(KvFields.KEY)));
             return;
         }
-        JsonNode keys = multiKey.keys(call);
+        JsonNode keys = multiKey.validatedKeys(call);
         // If there are too many keys to lock at once, touch them one by one.
-        if (!multiKey.tryAtomically(keys, /* writes= */ false, () -> touchAndReply(call, keys))) {
+        if (!multiKey.tryRunAtomically(keys, /* writes= */ false, () -> touchAndReply(call, keys))) {
             touchAndReply(call, keys);
         }
     }
@@ -96,14 +96,14 @@ final class KeyHandlers {
         for (JsonNode key : keys) {
             adapter.readKey(key);
             allowed.require(adapter.key);
-            count += adapter.read(entry -> {}) ? 1 : 0;
+            count += adapter.readEntry(entry -> {}) ? 1 : 0;
         }
         call.out().beginObject().name("count").number(count).endObject();
     }
 
     private void expire(CommandCall call, JsonObjectReader fields) {
         adapter.readKey(call);
-        writeResult(call, adapter.expire(TtlArgumentParser.read(fields, adapter.now()), 0));
+        writeResult(call, adapter.expire(TtlArgumentParser.read(fields, adapter.wallClockMillis()), 0));
     }
 
     private void persist(CommandCall call) {
@@ -118,7 +118,7 @@ final class KeyHandlers {
     private void replyWithExpiry(CommandCall call) {
         adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
-        boolean found = replies.writeDeadline(out);
+        boolean found = replies.writeExpiryFields(out);
         out.name("exists").flag(found).endObject();
     }
 
@@ -126,7 +126,7 @@ final class KeyHandlers {
         adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
         ValueJsonCodec.writeKey(out, adapter.key);
-        out.name("type").text(replies.type()).endObject();
+        out.name("type").text(replies.readTypeName()).endObject();
     }
 
     private void rename(CommandCall call, boolean onlyIfAbsent) {

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyMoveService {
 
     /** The estimated log overhead of a move, without names and content. */
-    private static final int OPERATIONS_BYTES = 256;
+    private static final int LOG_OVERHEAD_BYTES = 256;
 
     /** The kind of operation, with the keyspace events for its source and its target. */
     public enum Kind {
@@ -83,19 +83,19 @@ public final class KeyMoveService {
     }
 
     /** Estimates the log space that the request needs. */
-    public long logBytes(MoveRequest request) {
-        long content =
+    public long estimateLogBytes(MoveRequest request) {
+        long contentBytes =
                 isInPlace(request, typeOf(request.source())) ? 0 : usedBytes(request.source(), accessor.database());
         // Do not wait for log space for content above the transaction size limit.
-        return OPERATIONS_BYTES
+        return LOG_OVERHEAD_BYTES
                 + request.source().length()
                 + request.target().length()
-                + (content > accessor.transactionLimit().bytesMax() ? 0 : content);
+                + (contentBytes > accessor.transactionLimit().bytesMax() ? 0 : contentBytes);
     }
 
     /** Returns the type of a key; null for a room or an absent key. */
     private @Nullable ValueType typeOf(NativeRange key) {
-        long entry = accessor.peekEntry(key.address(), key.length());
+        long entry = accessor.openEntryWithoutTouch(key.address(), key.length());
         try {
             return entry == 0 ? null : KeyValueEntry.type(entry);
         } finally {
@@ -119,11 +119,11 @@ public final class KeyMoveService {
     /** The memory that a key or room occupies; 0 if it is absent. */
     private long usedBytes(NativeRange key, int database) {
         int previousDatabase = accessor.database();
-        accessor.select(database);
+        accessor.selectDatabase(database);
         try {
             return accessor.rooms().usedBytes(key.address(), key.length());
         } finally {
-            accessor.select(previousDatabase);
+            accessor.selectDatabase(previousDatabase);
         }
     }
 
@@ -140,16 +140,16 @@ public final class KeyMoveService {
      * Starts to copy a large collection in steps. Returns null if staging is unnecessary or impossible;
      * {@link #execute} then does all the work.
      */
-    public @Nullable StagedMove stage(MoveRequest request) {
+    public @Nullable StagedMove beginStagingIfLarge(MoveRequest request) {
         NativeRange source = request.source();
         if (accessor.isInTransaction() || (request.isInOneShard() && request.database() == accessor.database())) {
             return null;
         }
-        long entry = accessor.peekEntry(source.address(), source.length());
+        long entry = accessor.openEntryWithoutTouch(source.address(), source.length());
         try {
             // Stage only tree-encoded collections that have many items and would pass checkCopySize.
             boolean isLarge = entry != 0
-                    && KeyValueEntry.has(entry, KeyValueEntry.TREES)
+                    && KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES)
                     && CollectionCursor.size(entry, accessor.now()) >= CollectionReplacement.STAGED_ITEMS_MIN
                     && 2 * KeyValueEntry.bytes(entry)
                             <= accessor.transactionLimit().bytesMax();
@@ -165,14 +165,14 @@ public final class KeyMoveService {
      */
     public final class StagedMove implements AutoCloseable {
         private final MoveRequest request;
-        private final long version;
+        private final long sourceVersion;
         private final CollectionCursor source;
         private final CollectionReplacement target;
         private boolean isUsable = true;
 
         private StagedMove(MoveRequest request, long entry) {
             this.request = request;
-            version = KeyValueEntry.version(entry);
+            sourceVersion = KeyValueEntry.version(entry);
             source = cursor.open(accessor.lockedShard(), entry, accessor.now()).retain();
             int options = source.chunkOptions();
             var _ = source.seek(0);
@@ -187,15 +187,15 @@ public final class KeyMoveService {
                             KeyValueEntry.deadline(entry)),
                     source.size(),
                     out -> {
-                        source.addItem(out, options);
+                        source.writeCurrentItem(out, options);
                         var _ = source.next();
                     });
         }
 
         /** Stages a chunk of items. Returns true when the caller should call {@link #execute}. */
-        public boolean step() {
+        public boolean stageNextChunk() {
             try {
-                accessor.ensureWriteRole();
+                accessor.requireWritableRole();
                 return !isUsable || target.step();
             } catch (SynapException e) {
                 // Fall back to an unstaged move. It does not need the staging memory, and raises any other error again.
@@ -219,29 +219,29 @@ public final class KeyMoveService {
 
     private MoveResult execute(MoveRequest request, @Nullable StagedMove staged) {
         if (request.kind() == Kind.COPY) {
-            admit(request);
+            admitCopy(request);
         }
         int database = accessor.database();
-        accessor.ensureServing();
+        accessor.requireCanLogWrite();
         accessor.begin(1L << shardOf(request.source()) | 1L << shardOf(request.target()));
         try {
             return executeLocked(request, database, staged);
         } finally {
-            accessor.select(database);
+            accessor.selectDatabase(database);
             accessor.commit();
             batch.clear();
         }
     }
 
     /** Applies the memory limit to the net growth that a copy causes. */
-    private void admit(MoveRequest request) {
+    private void admitCopy(MoveRequest request) {
         NativeRange source = request.source();
         long sourceBytes = usedBytes(source, accessor.database());
         long targetBytes = usedBytes(request.target(), request.database());
         if (sourceBytes != 0 && (targetBytes == 0 || request.replaces())) {
             long growth = Math.max(0, sourceBytes + request.target().length() - targetBytes);
             if (typeOf(source) == null) {
-                accessor.admit(growth);
+                accessor.admitMessagingGrowth(growth);
             } else {
                 accessor.admitEntry(growth, source.address(), source.length());
             }
@@ -251,54 +251,54 @@ public final class KeyMoveService {
     /**
      * Builds and applies the operations while both shards are locked.
      *
-     * @param database the source's database
+     * @param sourceDatabase the source's database
      * @param staged the prepared target, or null
      */
-    private MoveResult executeLocked(MoveRequest request, int database, @Nullable StagedMove staged) {
+    private MoveResult executeLocked(MoveRequest request, int sourceDatabase, @Nullable StagedMove staged) {
         NativeRange source = request.source();
         NativeRange target = request.target();
         long entry = accessor.findLocked(source.address(), source.length());
         StreamRoom room = entry != 0
                 ? null
-                : accessor.rooms().find(accessor.shard(shardOf(source)), source.address(), source.length());
+                : accessor.rooms().findVisibleRoom(accessor.shard(shardOf(source)), source.address(), source.length());
         if (entry == 0 && room == null) {
             if (request.kind() == Kind.COPY) {
                 accessor.notifyKeyMiss(source.address(), source.length());
             }
             return MoveResult.SOURCE_ABSENT;
         }
-        if (request.database() == database
+        if (request.database() == sourceDatabase
                 && source.length() == target.length()
-                && RawMemory.same(source.address(), target.address(), source.length())) {
+                && RawMemory.contentEquals(source.address(), target.address(), source.length())) {
             return request.kind() == Kind.RENAME && request.replaces() ? MoveResult.DONE : MoveResult.TARGET_EXISTS;
         }
-        accessor.select(request.database());
+        accessor.selectDatabase(request.database());
         if (!request.replaces() && accessor.existsLocked(target.address(), target.length())) {
             return MoveResult.TARGET_EXISTS;
         }
-        accessor.select(database);
+        accessor.selectDatabase(sourceDatabase);
         if (room != null) {
             addRoomOperations(request, room);
-        } else if (staged != null && staged.version == KeyValueEntry.version(entry)) {
+        } else if (staged != null && staged.sourceVersion == KeyValueEntry.version(entry)) {
             staged.target.write(operation -> {
                 batch.addBorrowed(operation);
                 tagLastOperation(request.database(), request.kind().targetEvent);
-                addSourceRemoval(request, OperationType.DELETE);
-                apply();
+                addSourceRemovalUnlessCopy(request, OperationType.DELETE);
+                applyBatch();
             });
             return MoveResult.DONE;
         } else {
             addKeyOperations(request, entry);
         }
         // Let the transaction log the operations from the batch's memory without copying them.
-        accessor.transaction().borrow(batch.operation(0), batch.bytes());
-        apply();
+        accessor.transaction().setZeroCopyRange(batch.operation(0), batch.bytes());
+        applyBatch();
         return MoveResult.DONE;
     }
 
-    private void apply() {
+    private void applyBatch() {
         // Select the default database, because each operation already carries its own.
-        accessor.select(0);
+        accessor.selectDatabase(0);
         accessor.batches().applyLocked(batch);
     }
 
@@ -311,31 +311,34 @@ public final class KeyMoveService {
             int valueLength = KeyValueEntry.valueLength(entry);
             int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
             long operation = batch.reserve(EncodedOperation.prefixLength(flags) + length + (long) valueLength);
-            long at = EncodedOperation.putPrefix(operation, OperationType.SET, flags, length, valueLength, deadline, 0);
-            RawMemory.copy(target, at, length);
-            KeyValueEntry.copyValue(entry, 0, valueLength, at + length);
+            long keyAddress =
+                    EncodedOperation.putPrefix(operation, OperationType.SET, flags, length, valueLength, deadline, 0);
+            RawMemory.copy(target, keyAddress, length);
+            KeyValueEntry.copyValue(entry, 0, valueLength, keyAddress + length);
             tagLastOperation(request.database(), request.kind().targetEvent);
         } else if (isInPlace(request, KeyValueEntry.type(entry))) {
             addToTarget(
                     request,
-                    collectionWriter.copy(KeyValueEntry.type(entry), target, length, source.address(), source.length()),
+                    collectionWriter.encodeCopy(
+                            KeyValueEntry.type(entry), target, length, source.address(), source.length()),
                     /* isFirst= */ true);
         } else {
             checkCopySize(KeyValueEntry.bytes(entry));
             try (CollectionCursor sourceItems = cursor.open(accessor.shard(shardOf(source)), entry, accessor.now())) {
-                for (long chunk; (chunk = sourceItems.nextChunk(collectionWriter, target, length, deadline)) != 0; ) {
+                for (long chunk;
+                        (chunk = sourceItems.encodeNextChunk(collectionWriter, target, length, deadline)) != 0; ) {
                     addToTarget(request, chunk, batch.count() == 0);
                 }
             }
         }
-        addSourceRemoval(request, OperationType.DELETE);
+        addSourceRemovalUnlessCopy(request, OperationType.DELETE);
     }
 
     private void addRoomOperations(MoveRequest request, StreamRoom room) {
         NativeRange target = request.target();
         Bytes name = Bytes.of(target);
         boolean isInPlace = isInPlace(request, null);
-        ensureAllowed(request, room);
+        validateRoomMove(request, room);
         if (!isInPlace) {
             checkCopySize(RoomCopier.bytes(room));
             StreamLimits.checkHeapCapacity(RoomCopier.heapBytes(room));
@@ -351,12 +354,12 @@ public final class KeyMoveService {
         if (replaced != null) {
             accessor.rooms().addRemoval(batch, List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
         }
-        accessor.select(request.database());
+        accessor.selectDatabase(request.database());
         if (accessor.findLocked(target.address(), target.length()) != 0) {
             batch.add(writer.begin(OperationType.DELETE, name).end());
             tagLastOperation(request.database(), KeyspaceEventType.NONE);
         }
-        accessor.select(room.database());
+        accessor.selectDatabase(room.database());
         int first = batch.count();
         if (isInPlace) {
             addToTarget(
@@ -370,20 +373,23 @@ public final class KeyMoveService {
             RoomCopier.write(room, name, writer, part -> addToTarget(request, part, batch.count() == first));
         }
         // ROOM_LEFT records that ROOM_MOVE has taken the room away from the source name.
-        addSourceRemoval(request, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
+        addSourceRemovalUnlessCopy(request, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
     }
 
-    private void ensureAllowed(MoveRequest request, StreamRoom room) {
+    private void validateRoomMove(MoveRequest request, StreamRoom room) {
         RoomKeyspaceAdapter rooms = accessor.rooms();
-        rooms.require(Permission.READ, room.database(), room.name());
-        rooms.require(Permission.CONFIGURE, request.database(), request.target().toArray());
-        rooms.require(Permission.WRITE, request.database(), request.target().toArray());
+        rooms.requireRoomPermission(Permission.READ, room.database(), room.name());
+        rooms.requireRoomPermission(
+                Permission.CONFIGURE, request.database(), request.target().toArray());
+        rooms.requireRoomPermission(
+                Permission.WRITE, request.database(), request.target().toArray());
         StreamLimits.checkName(request.target().length());
         if (request.kind() != Kind.COPY) {
-            rooms.require(Permission.CONFIGURE, room.database(), room.name());
+            rooms.requireRoomPermission(Permission.CONFIGURE, room.database(), room.name());
             // Exclusive groups are Kafka-style consumer groups, which refer to the room by name.
             if (room.database() == 0
-                    && !rooms.exclusiveGroups(Set.of(Bytes.of(room.name()))).isEmpty()) {
+                    && !rooms.lockAndListExclusiveGroups(Set.of(Bytes.of(room.name())))
+                            .isEmpty()) {
                 throw new SynapException(
                         ErrorCode.INVALID_ARGUMENT, "exclusive groups read this room; delete them first");
             }
@@ -403,7 +409,7 @@ public final class KeyMoveService {
     }
 
     /** Adds the operation that removes the source, unless the request is a copy. */
-    private void addSourceRemoval(MoveRequest request, byte type) {
+    private void addSourceRemovalUnlessCopy(MoveRequest request, byte type) {
         if (request.kind() != Kind.COPY) {
             batch.add(
                     type,

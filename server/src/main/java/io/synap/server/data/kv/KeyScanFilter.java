@@ -23,7 +23,9 @@ final class KeyScanFilter {
 
     KeyScanFilter(@Nullable String pattern, @Nullable String prefix) {
         this.pattern = pattern == null ? ALL : pattern;
-        this.glob = this.pattern.equals(ALL) ? null : Glob.forScan(this.pattern.getBytes(StandardCharsets.UTF_8));
+        this.glob = this.pattern.equals(ALL)
+                ? null
+                : Glob.withComplexityLimit(this.pattern.getBytes(StandardCharsets.UTF_8));
         this.prefix = prefix == null ? new byte[0] : prefix.getBytes(StandardCharsets.UTF_8);
     }
 

@@ -94,7 +94,7 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
                     trailerWriter.write(out, matchCount, ScanCursorCodec.format(accessor, cursor));
                     return true;
                 }
-                accessor.ensureServed(1L << shard);
+                accessor.requireShardsServed(1L << shard);
                 continue;
             }
             boolean exceedsLimit = matchCount > limit;

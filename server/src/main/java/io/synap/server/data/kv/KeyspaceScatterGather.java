@@ -45,7 +45,7 @@ public final class KeyspaceScatterGather {
     private static final int FLUSH_LOG_BYTES = HashSlots.SHARDS * 512;
 
     /** The number of keys that one scan call on a shard asks for, at most. */
-    private static final int STEP_KEYS = 64;
+    private static final int CHUNK_KEYS_MAX = 64;
 
     /**
      * The maximum number of RPC rounds for one page. Without it, a client whose permissions hide most keys would scan
@@ -70,23 +70,23 @@ public final class KeyspaceScatterGather {
      * @param shard {@link HashSlots#SHARDS} after the last shard
      * @param cursor the cursor before these keys
      */
-    private record Step(int shard, String cursor, List<Bytes> keys) {}
+    private record ScanChunk(int shard, String cursor, List<Bytes> keys) {}
 
     private KeyspaceScatterGather() {}
 
     /** Registers the handlers with which this group serves the keyspace RPCs. */
     public static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
-        rpcClient.onShards(COUNT_RPC, (accessor, shards, request, out) -> {
+        rpcClient.registerShardHandler(COUNT_RPC, (accessor, shards, request, out) -> {
             out.writeLong(countLocalKeys(accessor, shards));
             // A flush starts with this RPC, so also return the time, on this group's clock, after which this group
             // refuses that flush.
             out.writeInt(accessor.groups().ownGroup());
             out.writeLong(rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX);
         });
-        RpcAttempts flushes = new RpcAttempts(rpcClient.node(), "flush");
-        rpcClient.onShards(FLUSH_RPC, (accessor, shards, request, out) -> {
+        RpcAttempts flushAttempts = new RpcAttempts(rpcClient.node(), "flush");
+        rpcClient.registerShardHandler(FLUSH_RPC, (accessor, shards, request, out) -> {
             // Ignore a delayed attempt if a later retry of the same flush has already arrived.
-            if (flushes.isSuperseded(request)) {
+            if (flushAttempts.isSuperseded(request)) {
                 out.writeLong(0);
                 return;
             }
@@ -94,7 +94,7 @@ public final class KeyspaceScatterGather {
             ensureBeforeDeadline(rpcClient.node(), request);
             out.writeLong(new KvService(accessor).flushAll());
         });
-        rpcClient.onShards(RANDOM_KEY_RPC, (accessor, shards, request, out) -> {
+        rpcClient.registerShardHandler(RANDOM_KEY_RPC, (accessor, shards, request, out) -> {
             byte[][] key = {EMPTY};
             long[] count = {0};
             accessor.keys().randomEntry(request.readLong(), entry -> {
@@ -105,7 +105,7 @@ public final class KeyspaceScatterGather {
             out.writeLong(count[0] * Math.max(1, countLocalKeys(accessor, shards)));
             ShardGroupRpcCodec.write(out, key[0]);
         });
-        rpcClient.onShards(SCAN_RPC, KeyspaceScatterGather::handleScan);
+        rpcClient.registerShardHandler(SCAN_RPC, KeyspaceScatterGather::handleScan);
     }
 
     /**
@@ -137,7 +137,7 @@ public final class KeyspaceScatterGather {
     private static long countLocalKeys(ShardAccessor accessor, long shards) {
         long sum = 0;
         for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
-            sum += accessor.openAt(Long.numberOfTrailingZeros(remainingShards))
+            sum += accessor.openShardOrPlaceholder(Long.numberOfTrailingZeros(remainingShards))
                     .databases()
                     .liveKeyCount(0, accessor.now());
             accessor.close();
@@ -145,8 +145,8 @@ public final class KeyspaceScatterGather {
         return sum;
     }
 
-    static CompletionStage<Long> count(ShardAccessor accessor) {
-        return accessor.groups().scatterGather().start(shards -> sum(shards.query(COUNT_RPC, -1L, EMPTY)));
+    static CompletionStage<Long> countKeys(ShardAccessor accessor) {
+        return accessor.groups().scatterGather().start(groupQuery -> sum(groupQuery.query(COUNT_RPC, -1L, EMPTY)));
     }
 
     /**
@@ -154,10 +154,10 @@ public final class KeyspaceScatterGather {
      * refuses the flush. Then the flush is sent, and is retried until after those deadlines. Older server versions
      * supply no deadline.
      */
-    static CompletionStage<Long> flush(ShardAccessor accessor) {
-        return accessor.groups().scatterGather().start(shards -> {
+    static CompletionStage<Long> flushAllGroups(ShardAccessor accessor) {
+        return accessor.groups().scatterGather().start(groupQuery -> {
             ByteArrayOutputStream deadlines = new ByteArrayOutputStream();
-            for (DataInputStream response : shards.query(COUNT_RPC, -1L, EMPTY)) {
+            for (DataInputStream response : groupQuery.query(COUNT_RPC, -1L, EMPTY)) {
                 // Skip the count. The rest is the group's deadline, which older server versions omit.
                 response.skipNBytes(Long.BYTES);
                 deadlines.writeBytes(response.readAllBytes());
@@ -192,13 +192,13 @@ public final class KeyspaceScatterGather {
     }
 
     /** Returns a random key, from a group that is chosen in proportion to its number of keys. */
-    static CompletionStage<Optional<Bytes>> random(ShardAccessor accessor, long seed) {
-        return accessor.groups().scatterGather().start(shards -> {
+    static CompletionStage<Optional<Bytes>> randomKey(ShardAccessor accessor, long seed) {
+        return accessor.groups().scatterGather().start(groupQuery -> {
             RandomGenerator random = new SplittableRandom(seed);
             Optional<Bytes> key = Optional.empty();
             long sum = 0;
             for (DataInputStream response :
-                    shards.query(RANDOM_KEY_RPC, -1L, ShardGroupRpcCodec.encode(out -> out.writeLong(seed)))) {
+                    groupQuery.query(RANDOM_KEY_RPC, -1L, ShardGroupRpcCodec.encode(out -> out.writeLong(seed)))) {
                 long count = response.readLong();
                 sum += count;
                 // Weighted reservoir sampling.
@@ -216,68 +216,69 @@ public final class KeyspaceScatterGather {
      */
     static CompletionStage<Page> scan(
             ShardAccessor accessor,
-            ResourceAccessFilter allowed,
+            ResourceAccessFilter accessFilter,
             KeyScanFilter filter,
             @Nullable String cursor,
             int limit) {
-        int first = ScanCursorCodec.shardOf(ScanCursorCodec.parse(accessor, cursor));
-        Step start = new Step(first, cursor == null ? "" : cursor, List.of());
-        return accessor.groups().scatterGather().start(shards -> {
+        int firstShard = ScanCursorCodec.shardOf(ScanCursorCodec.parse(accessor, cursor));
+        ScanChunk start = new ScanChunk(firstShard, cursor == null ? "" : cursor, List.of());
+        return accessor.groups().scatterGather().start(groupQuery -> {
             ScatterGatherNames pageKeys = new ScatterGatherNames();
             NativeByteString text = new NativeByteString();
             int rounds = 0;
-            for (Step from = start; from.shard() < HashSlots.SHARDS; ) {
+            for (ScanChunk from = start; from.shard() < HashSlots.SHARDS; ) {
                 if (limit < Integer.MAX_VALUE && rounds++ == ROUNDS_MAX) {
                     return new Page(pageKeys.list(), from.cursor());
                 }
-                List<Step> steps =
-                        fetchSteps(shards, filter, from, limit - pageKeys.list().size());
-                for (Step step : steps) {
-                    List<Bytes> keys = step.keys().stream()
-                            .filter(key -> allowed.contains(text.set(key.toArray())))
+                List<ScanChunk> chunks = fetchChunks(
+                        groupQuery, filter, from, limit - pageKeys.list().size());
+                for (ScanChunk chunk : chunks) {
+                    List<Bytes> keys = chunk.keys().stream()
+                            .filter(key -> accessFilter.contains(text.set(key.toArray())))
                             .toList();
                     int count = pageKeys.list().size();
-                    // End a non-empty page if it is full, or if this step would exceed the limit.
-                    if (step.shard() < HashSlots.SHARDS && count > 0 && count + Math.max(1, keys.size()) > limit) {
-                        return new Page(pageKeys.list(), step.cursor());
+                    // End a non-empty page if it is full, or if this chunk would exceed the limit.
+                    if (chunk.shard() < HashSlots.SHARDS && count > 0 && count + Math.max(1, keys.size()) > limit) {
+                        return new Page(pageKeys.list(), chunk.cursor());
                     }
                     keys.forEach(pageKeys::add);
                 }
-                from = steps.getLast();
+                from = chunks.getLast();
             }
             return new Page(pageKeys.list(), null);
         });
     }
 
     /**
-     * Fetches the next steps from all groups, in shard order and without gaps. The last step has no keys, and marks
+     * Fetches the next chunks from all groups, in shard order and without gaps. The last chunk has no keys, and marks
      * where the scan continues.
      */
-    private static List<Step> fetchSteps(ScatterGather.Shards shards, KeyScanFilter filter, Step from, int limit)
+    private static List<ScanChunk> fetchChunks(
+            ScatterGather.Shards groupQuery, KeyScanFilter filter, ScanChunk from, int limit)
             throws IOException, InterruptedException {
         byte[] request = ShardGroupRpcCodec.encode(out -> {
             filter.writeTo(out);
             ShardGroupRpcCodec.write(out, from.cursor());
             out.writeInt(limit);
         });
-        List<Step> steps = new ArrayList<>();
-        Step end = new Step(HashSlots.SHARDS, "", List.of());
-        for (DataInputStream in : shards.query(SCAN_RPC, -1L << from.shard(), request)) {
-            Step step = read(in);
-            for (; !step.keys().isEmpty(); step = read(in)) {
-                steps.add(step);
+        List<ScanChunk> chunks = new ArrayList<>();
+        ScanChunk end = new ScanChunk(HashSlots.SHARDS, "", List.of());
+        for (DataInputStream in : groupQuery.query(SCAN_RPC, -1L << from.shard(), request)) {
+            ScanChunk chunk = readChunk(in);
+            for (; !chunk.keys().isEmpty(); chunk = readChunk(in)) {
+                chunks.add(chunk);
             }
-            end = step.shard() < end.shard() ? step : end;
+            end = chunk.shard() < end.shard() ? chunk : end;
         }
-        int last = end.shard();
+        int lastShard = end.shard();
         // Keep only the shards up to the lowest one at which a group has stopped. Later keys would leave a gap.
-        steps.removeIf(candidate -> candidate.shard() > last);
-        steps.sort(Comparator.comparingInt(Step::shard));
-        steps.add(end);
-        return steps;
+        chunks.removeIf(candidate -> candidate.shard() > lastShard);
+        chunks.sort(Comparator.comparingInt(ScanChunk::shard));
+        chunks.add(end);
+        return chunks;
     }
 
-    /** Responds with the steps that have keys, followed by an empty step that marks where the scan continues. */
+    /** Responds with the chunks that have keys, followed by an empty chunk that marks where the scan continues. */
     private static void handleScan(ShardAccessor accessor, long shards, DataInputStream request, DataOutputStream out)
             throws IOException {
         KeyScanFilter filter = KeyScanFilter.read(request);
@@ -291,39 +292,39 @@ public final class KeyspaceScatterGather {
             while (ScanCursorCodec.shardOf(position) == shard) {
                 String cursor = ScanCursorCodec.format(accessor, position);
                 if (remaining <= 0 || out.size() >= RESPONSE_BYTES_MAX || visited[0] >= RESPONSE_VISITS_MAX) {
-                    write(out, new Step(shard, cursor, List.of()));
+                    writeChunk(out, new ScanChunk(shard, cursor, List.of()));
                     return;
                 }
                 List<Bytes> keys = new ArrayList<>();
-                position = accessor.keys().scan(position, Math.min(STEP_KEYS, remaining), entry -> {
+                position = accessor.keys().scan(position, Math.min(CHUNK_KEYS_MAX, remaining), entry -> {
                     visited[0]++;
                     if (filter.matches(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry))) {
                         keys.add(Bytes.of(keyOf(entry)));
                     }
                 });
                 if (!keys.isEmpty()) {
-                    write(out, new Step(shard, cursor, keys));
+                    writeChunk(out, new ScanChunk(shard, cursor, keys));
                     remaining -= keys.size();
                 }
             }
         }
-        write(out, new Step(HashSlots.SHARDS, "", List.of()));
+        writeChunk(out, new ScanChunk(HashSlots.SHARDS, "", List.of()));
     }
 
-    private static void write(DataOutputStream out, Step step) throws IOException {
-        out.writeByte(step.shard());
-        out.writeUTF(step.cursor());
-        out.writeInt(step.keys().size());
-        for (Bytes key : step.keys()) {
+    private static void writeChunk(DataOutputStream out, ScanChunk chunk) throws IOException {
+        out.writeByte(chunk.shard());
+        out.writeUTF(chunk.cursor());
+        out.writeInt(chunk.keys().size());
+        for (Bytes key : chunk.keys()) {
             ShardGroupRpcCodec.write(out, key.toArray());
         }
     }
 
-    private static Step read(DataInputStream in) throws IOException {
-        Step step = new Step(in.readByte(), in.readUTF(), new ArrayList<>());
+    private static ScanChunk readChunk(DataInputStream in) throws IOException {
+        ScanChunk chunk = new ScanChunk(in.readByte(), in.readUTF(), new ArrayList<>());
         for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            step.keys().add(Bytes.of(ShardGroupRpcCodec.readBytes(in)));
+            chunk.keys().add(Bytes.of(ShardGroupRpcCodec.readBytes(in)));
         }
-        return step;
+        return chunk;
     }
 }

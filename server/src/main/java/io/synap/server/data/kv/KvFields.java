@@ -55,7 +55,7 @@ final class KvFields {
     static final Field KEEP_TTL = flag("keep_ttl", "Keep the TTL that the key has.");
 
     /** An alternative spelling of {@link #KEEP_TTL}. */
-    static final Field KEEPTTL =
+    static final Field KEEP_TTL_ALIAS =
             flag("keepttl", "Keep the TTL that the key has.").superseded();
 
     static final Field RETURN_OLD = flag("get", "Return the previous value.");
@@ -121,18 +121,18 @@ final class KvFields {
     static final FieldSchema NEW_VALUE = optional(VALUE, VALUE_BASE64);
     static final FieldSchema EXPIRY_ARGUMENTS = optional(TTL, TTL_MS, EXPIRE_AT, EXPIRE_AT_MS, AT, AT_MS);
     static final FieldSchema SET_ARGUMENTS = FieldSchema.of(
-            NEW_VALUE, EXPIRY_ARGUMENTS, optional(EXPIRY, NX, XX, KEEP_TTL, KEEPTTL, RETURN_OLD, IF_VERSION));
+            NEW_VALUE, EXPIRY_ARGUMENTS, optional(EXPIRY, NX, XX, KEEP_TTL, KEEP_TTL_ALIAS, RETURN_OLD, IF_VERSION));
 
     /** One element of {@link #PAIRS}. */
-    private static final FieldSchema KEY_PAIR = type("KeyPair", KEY, NEW_VALUE, optional(TTL, TTL_MS));
+    private static final FieldSchema PAIRS_ELEMENT = type("KeyPair", KEY, NEW_VALUE, optional(TTL, TTL_MS));
 
     static final Field PAIRS = field(
             "pairs",
-            anyOf(mapOf(JsonType.ANY), arrayOf(KEY_PAIR), arrayOf(arrayOf(JsonType.ANY))),
+            anyOf(mapOf(JsonType.ANY), arrayOf(PAIRS_ELEMENT), arrayOf(arrayOf(JsonType.ANY))),
             "The values by their keys, or a list of pairs.");
 
     /** A single key with its value and all forms of expiry. */
-    static final FieldSchema PAIR = FieldSchema.of(KEY, NEW_VALUE, EXPIRY_ARGUMENTS);
+    static final FieldSchema KEY_VALUE_WITH_EXPIRY = FieldSchema.of(KEY, NEW_VALUE, EXPIRY_ARGUMENTS);
 
     /** The object form of a value in the hivellm/synap-compatible API. */
     private static final FieldSchema COMPATIBLE_API_VALUE = type(
@@ -176,14 +176,14 @@ final class KvFields {
                     .orNull()
                     .superseded(),
             integer("expire_at_ms", "The time of expiry.").orNull());
-    static final FieldSchema REMAINING_TIME = FieldSchema.of(EXPIRY_TIMES, EXISTS);
+    static final FieldSchema TTL_RESULT = FieldSchema.of(EXPIRY_TIMES, EXISTS);
     static final FieldSchema KEY_INFO = type(
             "KeyInfo",
             optional(KEY, KEY_BASE64, ENCODING),
             VERSION,
             LENGTH,
             optional(VALUE_TYPE, EXPIRE_AT_MS, MEMORY_BYTES));
-    private static final FieldSchema KEY_OPERATIONS = type(
+    private static final FieldSchema OPERATION_COUNTS = type(
             "KeyOperations",
             integer("gets", "The number of get commands."),
             integer("sets", "The number of set commands."),
@@ -195,7 +195,7 @@ final class KvFields {
             integer("total_keys", "The number of keys."),
             integer("expiring_keys", "The number of keys with a TTL."),
             integer("total_memory_bytes", "The memory of all keys and values."),
-            field("operations", KEY_OPERATIONS, "The command counts since the server started."),
+            field("operations", OPERATION_COUNTS, "The command counts since the server started."),
             number("hit_rate", "The share of hits among the reads, from 0 to 1."));
 
     private KvFields() {}

@@ -53,13 +53,13 @@ final class KvHandlers {
                 .add(KvValueDescriptors.GETSET, this::getSet)
                 .add(KvValueDescriptors.GETDEL, this::getDelete)
                 .add(KvValueDescriptors.GETEX, this::getAndExpire)
-                .add(KvValueDescriptors.MSET, call -> setAll(call, /* onlyIfAllAbsent= */ false))
-                .add(KvValueDescriptors.MSETNX, call -> setAll(call, /* onlyIfAllAbsent= */ true))
-                .add(KvValueDescriptors.MGET, this::getAll)
+                .add(KvValueDescriptors.MSET, call -> multiSet(call, /* onlyIfAllAbsent= */ false))
+                .add(KvValueDescriptors.MSETNX, call -> multiSet(call, /* onlyIfAllAbsent= */ true))
+                .add(KvValueDescriptors.MGET, this::multiGet)
                 .add(KvValueDescriptors.APPEND, this::append)
-                .add(KvValueDescriptors.STRLEN, this::length)
-                .add(KvValueDescriptors.GETRANGE, this::range)
-                .add(KvValueDescriptors.SUBSTR, this::range)
+                .add(KvValueDescriptors.STRLEN, this::strlen)
+                .add(KvValueDescriptors.GETRANGE, this::getRange)
+                .add(KvValueDescriptors.SUBSTR, this::getRange)
                 .add(KvValueDescriptors.SETRANGE, this::setRange)
                 .add(KvValueDescriptors.INCR, call -> increment(call, /* isDecrement= */ false))
                 .add(KvValueDescriptors.INCRBY, call -> increment(call, /* isDecrement= */ false))
@@ -68,7 +68,7 @@ final class KvHandlers {
                 .add(KvValueDescriptors.INCRBYFLOAT, this::incrementFloat)
                 .add(KeyDescriptors.SCAN, this::scan)
                 .add(KeyDescriptors.KEYS, this::keys)
-                .add(KeyDescriptors.DBSIZE, this::size)
+                .add(KeyDescriptors.DBSIZE, this::dbSize)
                 .add(KeyDescriptors.FLUSHDB, this::flush)
                 .add(KeyDescriptors.FLUSHALL, this::flush)
                 .add(KeyDescriptors.STATS, call -> replies.writeStatistics(call.out()));
@@ -82,7 +82,7 @@ final class KvHandlers {
     private void set(CommandCall call, JsonObjectReader fields, int condition) {
         adapter.readKey(call);
         ValueJsonCodec.read(fields, adapter.value);
-        long now = adapter.now();
+        long now = adapter.wallClockMillis();
         long expiry = TtlArgumentParser.readExpiry(fields.find(KvFields.EXPIRY), now);
         KvSetOptions options = KvSetOptions.of(fields, now)
                 .withFlags(condition)
@@ -115,7 +115,7 @@ final class KvHandlers {
                 call.stream(
                         versioned
                                 ? replies.retainWithMetadata(entry)
-                                : replies.retain(entry, form, KvReplyWriter.VALUE_ONLY_FRAME));
+                                : replies.retainLargeValue(entry, form, KvReplyWriter.VALUE_ONLY_FRAME));
             } else if (versioned) {
                 replies.writeWithMetadata(call.out(), entry);
             } else {
@@ -136,13 +136,13 @@ final class KvHandlers {
             throw new SynapException(ErrorCode.OVERFLOW);
         }
         OperationOutcome outcome = adapter.increment(isDecrement ? -amount : amount);
-        KvReplyWriter.writeSum(call, outcome);
+        KvReplyWriter.writeIncrementResult(call, outcome);
     }
 
     private void incrementFloat(CommandCall call) {
         adapter.readKey(call);
-        ValueJsonCodec.read(call.payload().any(KvFields.DECIMAL_AMOUNT), adapter.value);
-        replies.writeDecimalSum(call, adapter.incrementFloat());
+        ValueJsonCodec.read(call.payload().requireNode(KvFields.DECIMAL_AMOUNT), adapter.value);
+        replies.writeFloatIncrementResult(call, adapter.incrementFloat());
     }
 
     private void append(CommandCall call) {
@@ -158,13 +158,13 @@ final class KvHandlers {
         KvReplyWriter.writeNewLength(call, adapter.setRange(offset));
     }
 
-    private void length(CommandCall call) {
+    private void strlen(CommandCall call) {
         adapter.readKey(call);
         replies.writeLength(call.out());
     }
 
     /** Returns a part of the value; an empty part counts as absent. */
-    private void range(CommandCall call) {
+    private void getRange(CommandCall call) {
         adapter.readKey(call);
         RequestParameters arguments = call.arguments();
         @Nullable
@@ -193,7 +193,7 @@ final class KvHandlers {
 
     /** Returns the value and changes its deadline, or removes it with {@code persist}. */
     private void getAndExpire(CommandCall call) {
-        long deadline = TtlArgumentParser.read(call.payload(), adapter.now());
+        long deadline = TtlArgumentParser.read(call.payload(), adapter.wallClockMillis());
         boolean persist = call.payload().flag(KvFields.PERSIST);
         if (deadline != 0 && persist) {
             throw JsonObjectReader.invalid("'persist' and an expiry exclude each other");
@@ -210,20 +210,21 @@ final class KvHandlers {
         }
     }
 
-    private void setAll(CommandCall call, boolean onlyIfAllAbsent) {
+    private void multiSet(CommandCall call, boolean onlyIfAllAbsent) {
         // The result is the number of keys set, or -1 if one of them already existed.
-        boolean done = multiKey.set(call, call.payload(), onlyIfAllAbsent) >= 0;
+        boolean done = multiKey.setPairs(call, call.payload(), onlyIfAllAbsent) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
     }
 
-    private void getAll(CommandCall call) {
-        JsonNode keys = multiKey.keys(call);
+    private void multiGet(CommandCall call) {
+        JsonNode keys = multiKey.validatedKeys(call);
         call.out().beginObject().name("values").beginArray();
-        multiKey.read(call, keys, (target, entry) -> {
+        multiKey.readAndRespond(call, keys, (target, entry) -> {
             if (entry == 0) {
                 target.nullValue();
             } else {
-                ValueJsonCodec.writeAsJson(target, replies.values.address(entry), KeyValueEntry.valueLength(entry));
+                ValueJsonCodec.writeAsJson(
+                        target, replies.valueReader.address(entry), KeyValueEntry.valueLength(entry));
             }
         });
     }
@@ -231,18 +232,18 @@ final class KvHandlers {
     private void scan(CommandCall call) {
         JsonObjectReader payload = call.payload();
         // Clients without support for cursors expect all keys in one page, so only the limit ends a page early.
-        list(call, payload.textOrNull(CommonCommandFields.CURSOR), multiKey.limit(payload));
+        respondWithKeyPage(call, payload.textOrNull(CommonCommandFields.CURSOR), multiKey.pageLimit(payload));
     }
 
     private void keys(CommandCall call) {
-        list(call, null, Integer.MAX_VALUE);
+        respondWithKeyPage(call, null, Integer.MAX_VALUE);
     }
 
     /** Responds with one page of key names. If other shard groups hold some of the keys, it queries all groups. */
-    private void list(CommandCall call, @Nullable String cursor, int limit) {
+    private void respondWithKeyPage(CommandCall call, @Nullable String cursor, int limit) {
         KeyScanFilter filter = KeyScanFilter.of(call.payload());
         ShardAccessor accessor = adapter.access();
-        if (adapter.servesAll()) {
+        if (adapter.servesAllShards()) {
             KeyScanPageWriter scan = new KeyScanPageWriter(
                     accessor,
                     call.accessFilter(),
@@ -250,12 +251,13 @@ final class KvHandlers {
                     cursor,
                     limit,
                     KeyScanPageWriter.UNLIMITED_VISITS,
-                    KvHandlers::writeName,
-                    KvHandlers::endNames);
+                    KvHandlers::writeKeyName,
+                    KvHandlers::writePageTrailer);
             call.out().beginObject().name("keys").beginArray();
             boolean listsAll = limit == Integer.MAX_VALUE;
             // KEYS lists a small keyspace atomically. All other listings run in time slices.
-            if (!listsAll || !accessor.keys().atomicallyIfFew(() -> MultiKeyOperations.readAtOnce(scan, call.out()))) {
+            if (!listsAll
+                    || !accessor.keys().atomicallyIfFew(() -> MultiKeyOperations.writeAllSlices(scan, call.out()))) {
                 call.defer(scan);
             }
             return;
@@ -263,30 +265,30 @@ final class KvHandlers {
         call.await(KeyspaceScatterGather.scan(accessor, call.accessFilter(), filter, cursor, limit), page -> {
             ResultEncoder out = call.out().beginObject().name("keys").beginArray();
             page.keys().forEach(key -> replies.writeKeyName(out, key));
-            endNames(out, page.keys().size(), page.cursor());
+            writePageTrailer(out, page.keys().size(), page.cursor());
         });
     }
 
-    private static void writeName(ResultEncoder out, long entry) {
+    private static void writeKeyName(ResultEncoder out, long entry) {
         ValueJsonCodec.writeValue(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
     }
 
-    private static void endNames(ResultEncoder out, int count, @Nullable String cursor) {
+    private static void writePageTrailer(ResultEncoder out, int count, @Nullable String cursor) {
         out.endArray().name("count").number(count);
         out.name("cursor").any(cursor).endObject();
     }
 
-    private void size(CommandCall call) {
+    private void dbSize(CommandCall call) {
         Consumer<Long> reply =
                 size -> call.out().beginObject().name("size").number(size).endObject();
-        if (adapter.servesAll()) {
+        if (adapter.servesAllShards()) {
             adapter.access().keys().atomically(() -> reply.accept(replies.keyCount()));
         } else {
-            call.await(KeyspaceScatterGather.count(adapter.access()), reply);
+            call.await(KeyspaceScatterGather.countKeys(adapter.access()), reply);
         }
     }
 
     private void flush(CommandCall call) {
-        replies.flush(call);
+        replies.flushAllKeysAndRespond(call);
     }
 }

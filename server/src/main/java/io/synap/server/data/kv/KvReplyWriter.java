@@ -32,7 +32,7 @@ public final class KvReplyWriter {
     private final StorageEngine engine;
     private final ServerAdmin admin;
     private final RandomGenerator random;
-    final KvValueReader values = new KvValueReader();
+    final KvValueReader valueReader = new KvValueReader();
 
     KvReplyWriter(KvServiceAdapter adapter, StorageEngine engine, ServerAdmin admin, RandomGenerator random) {
         this.adapter = adapter;
@@ -46,13 +46,13 @@ public final class KvReplyWriter {
     }
 
     /** Retains the large value of an open entry, to be sent after the shard's lock is released. */
-    public LargeValueBody retain(long entry, LargeValueBody.Form form, LargeValueBody.Frame frame) {
+    public LargeValueBody retainLargeValue(long entry, LargeValueBody.Form form, LargeValueBody.Frame frame) {
         return new LargeValueBody(adapter.access().lockedShard().retainLarge(entry), form, frame);
     }
 
     /** Writes a value as a string or an array of numbers; bytes that are not text as an object with base64. */
     void writeValue(ResultEncoder out, long entry, LargeValueBody.Form form) {
-        long address = values.address(entry);
+        long address = valueReader.address(entry);
         int length = KeyValueEntry.valueLength(entry);
         if (form == LargeValueBody.Form.OCTETS) {
             out.beginArray().octets(address, length);
@@ -72,7 +72,7 @@ public final class KvReplyWriter {
 
     /** Like {@link #writeWithMetadata}, for a large value that is sent after the shard's lock is released. */
     public LargeValueBody retainWithMetadata(long entry) {
-        return retain(
+        return retainLargeValue(
                 entry,
                 LargeValueBody.Form.TEXT,
                 new LargeValueJsonEnvelope(adapter.key.toArray(), KeyValueEntry.version(entry), ttlMillis(entry)));
@@ -84,15 +84,15 @@ public final class KvReplyWriter {
      */
     static final LargeValueBody.Frame VALUE_ONLY_FRAME = new LargeValueBody.Frame() {
         @Override
-        public void before(ResultEncoder out, boolean text) {
-            if (!text && !out.isBinary()) {
+        public void before(ResultEncoder out, boolean isUtf8) {
+            if (!isUtf8 && !out.isBinary()) {
                 out.beginObject().name("encoding").text("base64").name("value_base64");
             }
         }
 
         @Override
-        public void after(ResultEncoder out, boolean text) {
-            if (!text && !out.isBinary()) {
+        public void after(ResultEncoder out, boolean isUtf8) {
+            if (!isUtf8 && !out.isBinary()) {
                 out.endObject();
             }
         }
@@ -102,7 +102,7 @@ public final class KvReplyWriter {
      * Writes the value after an increment, and its version. The value is also written as text if JavaScript would round
      * it.
      */
-    static void writeSum(CommandCall call, OperationOutcome outcome) {
+    static void writeIncrementResult(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         long sum = outcome.number();
         ResultEncoder out = call.out().beginObject();
@@ -126,7 +126,7 @@ public final class KvReplyWriter {
     }
 
     /** Writes a decimal sum as text, and its version. */
-    void writeDecimalSum(CommandCall call, OperationOutcome outcome) {
+    void writeFloatIncrementResult(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         ResultEncoder out = call.out().beginObject().name("value");
         // After INCRBYFLOAT, the adapter's old-value buffer holds the sum.
@@ -143,14 +143,14 @@ public final class KvReplyWriter {
      * Writes the key's TTL and expiry time in seconds and milliseconds, as nulls if it has no expiry. Returns whether
      * the key exists.
      */
-    boolean writeDeadline(ResultEncoder out) {
+    boolean writeExpiryFields(ResultEncoder out) {
         long[] deadline = new long[1];
-        boolean found = adapter.peek(entry -> deadline[0] = adapter.deadline(entry));
+        boolean found = adapter.peek(entry -> deadline[0] = adapter.wallClockDeadline(entry));
         long deadlineMillis = deadline[0];
-        long millis = Math.max(0, deadlineMillis - adapter.now());
-        out.name("ttl").any(deadlineMillis == 0 ? null : seconds(millis));
+        long millis = Math.max(0, deadlineMillis - adapter.wallClockMillis());
+        out.name("ttl").any(deadlineMillis == 0 ? null : roundToSeconds(millis));
         out.name("ttl_ms").any(deadlineMillis == 0 ? null : millis);
-        out.name("expire_at").any(deadlineMillis == 0 ? null : seconds(deadlineMillis));
+        out.name("expire_at").any(deadlineMillis == 0 ? null : roundToSeconds(deadlineMillis));
         out.name("expire_at_ms").any(deadlineMillis == 0 ? null : deadlineMillis);
         return found;
     }
@@ -171,12 +171,12 @@ public final class KvReplyWriter {
 
     /** The remaining time to live in milliseconds; -1 if there is no deadline. */
     long ttlMillis(long entry) {
-        long deadline = adapter.deadline(entry);
-        return deadline == 0 ? -1 : Math.max(0, deadline - adapter.now());
+        long deadline = adapter.wallClockDeadline(entry);
+        return deadline == 0 ? -1 : Math.max(0, deadline - adapter.wallClockMillis());
     }
 
     /** Rounds milliseconds to the nearest second, as Redis does, without overflowing. */
-    static long seconds(long millis) {
+    static long roundToSeconds(long millis) {
         return millis / 1000 + (millis % 1000 + 500) / 1000;
     }
 
@@ -200,9 +200,9 @@ public final class KvReplyWriter {
     }
 
     /** The key's version; 0 if the key is absent. */
-    public long version() {
+    public long readKeyVersion() {
         long[] version = new long[1];
-        adapter.inspect(entry -> version[0] = KeyValueEntry.version(entry));
+        adapter.peekWithoutMissEvent(entry -> version[0] = KeyValueEntry.version(entry));
         return version[0];
     }
 
@@ -210,7 +210,7 @@ public final class KvReplyWriter {
         return adapter.peek(entry -> {});
     }
 
-    String type() {
+    String readTypeName() {
         String[] type = {"none"};
         adapter.peek(entry -> type[0] = KeyValueEntry.type(entry).text());
         return type[0];
@@ -221,25 +221,25 @@ public final class KvReplyWriter {
     }
 
     /** Deletes all keys, and responds with their number. */
-    void flush(CommandCall call) {
+    void flushAllKeysAndRespond(CommandCall call) {
         Consumer<Long> reply =
                 count -> call.out().beginObject().name("flushed").number(count).endObject();
-        if (adapter.servesAll()) {
-            reply.accept(adapter.flush());
+        if (adapter.servesAllShards()) {
+            reply.accept(adapter.flushAllKeys());
         } else {
-            adapter.access().ensureServing();
-            call.await(KeyspaceScatterGather.flush(adapter.access()), reply);
+            adapter.access().requireCanLogWrite();
+            call.await(KeyspaceScatterGather.flushAllGroups(adapter.access()), reply);
         }
     }
 
     /** Responds with a random key of any shard group. */
-    void randomKey(CommandCall call) {
-        if (adapter.servesAll()) {
+    void respondWithRandomKey(CommandCall call) {
+        if (adapter.servesAllShards()) {
             writeLocalRandomKey(call.out().beginObject().name("key"));
             call.out().endObject();
             return;
         }
-        call.await(KeyspaceScatterGather.random(adapter.access(), random.nextLong()), found -> {
+        call.await(KeyspaceScatterGather.randomKey(adapter.access(), random.nextLong()), found -> {
             ResultEncoder out = call.out().beginObject().name("key");
             found.ifPresentOrElse(key -> writeKeyName(out, key), out::nullValue);
             out.endObject();
@@ -263,7 +263,7 @@ public final class KvReplyWriter {
     /** The memory that the key and its value occupy, in bytes; 0 if the key is absent. */
     long memoryBytes() {
         long[] bytes = new long[1];
-        adapter.inspect(entry -> bytes[0] = KeyValueEntry.bytes(entry));
+        adapter.peekWithoutMissEvent(entry -> bytes[0] = KeyValueEntry.bytes(entry));
         return bytes[0];
     }
 

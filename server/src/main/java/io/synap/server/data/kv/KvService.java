@@ -90,7 +90,7 @@ public final class KvService {
         long address = key.address();
         int length = key.length();
         long shardMask = 1L << HashSlots.shardOf(address, length);
-        accessor.ensureServing();
+        accessor.requireCanLogWrite();
         accessor.begin(shardMask);
         try {
             long entry = accessor.findLocked(address, length, ValueType.STRING);

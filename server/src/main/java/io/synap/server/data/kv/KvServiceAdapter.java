@@ -35,7 +35,7 @@ public final class KvServiceAdapter {
     private final NativeByteString oldValue = new NativeByteString();
 
     /** Whether the key existed. Writes that can return the old value clear it, and their result sink sets it. */
-    private boolean oldPresent;
+    private boolean keyExisted;
 
     private final OperationResultSink oldValueCopier = this::copyOldValue;
 
@@ -43,7 +43,7 @@ public final class KvServiceAdapter {
     private boolean isString;
 
     private final KeyScanVisitor typeRecorder = entry -> isString = KeyValueEntry.isString(entry);
-    private final OperationResultSink presenceRecorder = entry -> oldPresent = true;
+    private final OperationResultSink presenceRecorder = entry -> keyExisted = true;
 
     KvServiceAdapter(KvService kvService) {
         this.kvService = kvService;
@@ -55,12 +55,12 @@ public final class KvServiceAdapter {
     }
 
     /** The wall clock's time, which clients use for deadlines. */
-    public long now() {
+    public long wallClockMillis() {
         return accessor.toWall(accessor.now());
     }
 
     /** The deadline of an entry by the wall clock; 0 for none. */
-    long deadline(long entry) {
+    long wallClockDeadline(long entry) {
         return accessor.toWall(KeyValueEntry.deadline(entry));
     }
 
@@ -116,12 +116,12 @@ public final class KvServiceAdapter {
     /** The value that the last write replaced or deleted, if it was requested; null if there was none. */
     @Nullable
     public NativeByteString oldValue() {
-        return oldPresent ? oldValue : null;
+        return keyExisted ? oldValue : null;
     }
 
     /** Whether the key existed before the last {@link #setAndRecordPresence}. */
     public boolean wasPresent() {
-        return oldPresent;
+        return keyExisted;
     }
 
     /** Sets the key. {@link OperationOutcome#done} is false if a condition such as NX does not hold. */
@@ -139,16 +139,16 @@ public final class KvServiceAdapter {
         }
         // Presence is detected with RETURN_OLD, but like SET GET that fails on a collection. So a collection is
         // detected beforehand, and overwritten without the flag.
-        boolean isCollection = inspect(typeRecorder) && !isString;
+        boolean isCollection = peekWithoutMissEvent(typeRecorder) && !isString;
         OperationOutcome outcome =
                 set(options, options.flags() | (isCollection ? 0 : OperationFlags.RETURN_OLD), presenceRecorder);
-        oldPresent |= isCollection;
+        keyExisted |= isCollection;
         return outcome;
     }
 
     private OperationOutcome set(KvSetOptions options, int flags, OperationResultSink sink) {
         ensureLogCapacity(value.length());
-        oldPresent = false;
+        keyExisted = false;
         return checked(kvService.set(key, value, flags, toNodeTime(options.deadline()), options.version(), sink));
     }
 
@@ -160,7 +160,7 @@ public final class KvServiceAdapter {
      */
     public boolean delete(long version, boolean returnOld) {
         ensureLogCapacity(0);
-        oldPresent = false;
+        keyExisted = false;
         int flags = (version >= 0 ? OperationFlags.IF_VERSION : 0) | (returnOld ? OperationFlags.RETURN_OLD : 0);
         if (returnOld) {
             accessor.markReadsOldValue();
@@ -178,7 +178,7 @@ public final class KvServiceAdapter {
     /** Adds the decimal number in {@link #value}; the sum is in {@link #oldValue}. */
     OperationOutcome incrementFloat() {
         ensureLogCapacity(value.length());
-        oldPresent = false;
+        keyExisted = false;
         return checked(kvService.incrementFloat(key, value, oldValueCopier));
     }
 
@@ -210,7 +210,7 @@ public final class KvServiceAdapter {
      */
     boolean readAndExpire(long deadline) {
         ensureLogCapacity(0);
-        oldPresent = false;
+        keyExisted = false;
         return kvService.readAndExpire(key, toNodeTime(deadline), oldValueCopier);
     }
 
@@ -224,38 +224,40 @@ public final class KvServiceAdapter {
     }
 
     /** Whether this shard group has all keys. */
-    boolean servesAll() {
+    boolean servesAllShards() {
         return access().groups().servesAll();
     }
 
-    long flush() {
+    long flushAllKeys() {
         // The log record has a part for each shard.
         ensureLogCapacity(64L * LOG_OVERHEAD_BYTES);
         return kvService.flushAll();
     }
 
     /** Reads the entry of {@link #key} under its shard's lock; false if the key is absent. */
-    public boolean read(KeyScanVisitor reader) {
-        return visit(accessor.openEntry(key.address(), key.length()), reader, /* notifiesMiss= */ true);
+    public boolean readEntry(KeyScanVisitor reader) {
+        return visitAndUnlock(accessor.openEntry(key.address(), key.length()), reader, /* notifiesMiss= */ true);
     }
 
-    /** Like {@link #read}, but throws WRONG_TYPE if the key is a collection. */
+    /** Like {@link #readEntry}, but throws WRONG_TYPE if the key is a collection. */
     public boolean readString(KeyScanVisitor reader) {
-        return read(entry -> reader.entry(KvService.requireString(entry)));
+        return readEntry(entry -> reader.entry(KvService.requireString(entry)));
     }
 
-    /** Like {@link #read}, but does not count as an access for LRU or LFU. */
+    /** Like {@link #readEntry}, but does not count as an access for LRU or LFU. */
     boolean peek(KeyScanVisitor reader) {
-        return visit(accessor.peekEntry(key.address(), key.length()), reader, /* notifiesMiss= */ true);
+        return visitAndUnlock(
+                accessor.openEntryWithoutTouch(key.address(), key.length()), reader, /* notifiesMiss= */ true);
     }
 
     /** Like {@link #peek}, but does not notify subscribers of a miss. */
-    boolean inspect(KeyScanVisitor reader) {
-        return visit(accessor.peekEntry(key.address(), key.length()), reader, /* notifiesMiss= */ false);
+    boolean peekWithoutMissEvent(KeyScanVisitor reader) {
+        return visitAndUnlock(
+                accessor.openEntryWithoutTouch(key.address(), key.length()), reader, /* notifiesMiss= */ false);
     }
 
     /** Passes an open entry to the reader and closes it. */
-    private boolean visit(long entry, KeyScanVisitor reader, boolean notifiesMiss) {
+    private boolean visitAndUnlock(long entry, KeyScanVisitor reader, boolean notifiesMiss) {
         try {
             if (entry != 0) {
                 reader.entry(entry);
@@ -286,7 +288,7 @@ public final class KvServiceAdapter {
     }
 
     private void copyOldValue(long entry) {
-        oldPresent = true;
+        keyExisted = true;
         int length = KeyValueEntry.valueLength(entry);
         KeyValueEntry.copyValue(entry, 0, length, oldValue.reserve(length));
     }

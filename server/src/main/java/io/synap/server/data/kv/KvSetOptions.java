@@ -28,7 +28,7 @@ public record KvSetOptions(int flags, long deadline, long version) {
         if (arguments.flag(KvFields.XX)) {
             flags |= OperationFlags.IF_PRESENT;
         }
-        if (arguments.flag(KvFields.KEEP_TTL) || arguments.flag(KvFields.KEEPTTL)) {
+        if (arguments.flag(KvFields.KEEP_TTL) || arguments.flag(KvFields.KEEP_TTL_ALIAS)) {
             flags |= OperationFlags.KEEP_DEADLINE;
         }
         if (arguments.flag(KvFields.RETURN_OLD)) {

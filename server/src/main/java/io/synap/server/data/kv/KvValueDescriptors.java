@@ -49,14 +49,14 @@ public final class KvValueDescriptors {
     static final CommandRoute GET_ROUTE = get("/api/v1/kv/{key}")
             .withPreconditions()
             .produces("application/json", "application/octet-stream")
-            .about("Read a value, with its version as entity tag.")
+            .withSummary("Read a value, with its version as entity tag.")
             .query(optional(KvFields.RAW))
             .returns(optional(KEY, KvFields.KEY_BASE64), ENCODED_VALUE, VERSION, optional(TTL_MS));
 
     static final CommandRoute PUT_ROUTE = put("/api/v1/kv/{key}")
-            .body(CommandRoute.Body.RAW)
+            .withBody(CommandRoute.Body.RAW)
             .withPreconditions()
-            .about("Set a value from the raw request body or from a JSON object.")
+            .withSummary("Set a value from the raw request body or from a JSON object.")
             .query(optional(KvFields.RAW, TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.RETURN_OLD))
             .requestBody(
                     NEW_VALUE,
@@ -71,7 +71,7 @@ public final class KvValueDescriptors {
                             CommonCommandFields.ENCODING));
 
     static final CommandRoute GETSET_ROUTE = post("/api/v1/kv/{key}/getset")
-            .about("Set a value and return the old one.")
+            .withSummary("Set a value and return the old one.")
             .returns(
                     optional(
                             string("value", "The previous value; null if the key was absent.")
@@ -81,43 +81,47 @@ public final class KvValueDescriptors {
                     VERSION);
 
     static final CommandRoute GETDEL_ROUTE = post("/api/v1/kv/{key}/getdel")
-            .about("Delete a key and return its value.")
+            .withSummary("Delete a key and return its value.")
             .returns(ENCODED_VALUE);
 
     static final CommandRoute MGET_ROUTE = post("/api/v1/kv/mget")
-            .about("Read several keys.")
+            .withSummary("Read several keys.")
             .returns(array("data", KvFields.KEY_VALUE, "One item for each key, in the order of the request."));
 
-    static final CommandRoute MSET_ROUTE =
-            post("/api/v1/kv/mset").about("Set several keys atomically.").returns(SUCCESS, CommonCommandFields.COUNT);
+    static final CommandRoute MSET_ROUTE = post("/api/v1/kv/mset")
+            .withSummary("Set several keys atomically.")
+            .returns(SUCCESS, CommonCommandFields.COUNT);
 
     static final CommandRoute MSETNX_ROUTE =
-            post("/api/v1/kv/msetnx").about("Set several keys atomically if none of them exists.");
+            post("/api/v1/kv/msetnx").withSummary("Set several keys atomically if none of them exists.");
 
     static final CommandRoute GETRANGE_ROUTE = get("/api/v1/kv/{key}/getrange")
-            .about("Return a part of a value. Both ends are included; a negative index counts from the end.")
+            .withSummary("Return a part of a value. Both ends are included; a negative index counts from the end.")
             .returns(ENCODED_VALUE);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
-    private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
+    private static final CommandGroup SINGLE_KEY = ALL.onResource(ResourceKind.KEY, KEY);
 
     /** Single-key commands whose retries are deduplicated within a client session. */
     private static final CommandGroup DEDUPLICATED =
-            ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
+            SINGLE_KEY.withDefaults(command -> command.withRetrySafety(RetrySafety.IN_SESSION));
 
-    static final CommandSpec GET = ON_KEY.read("kv.get", "Returns the value of a key.")
+    static final CommandSpec GET = SINGLE_KEY
+            .read("kv.get", "Returns the value of a key.")
             .takes(optional(KvFields.VALUE_FORMAT, KvFields.WITH_VERSION))
             .redis("GET", 2, KeySpec.ONE, FAST)
             .returns(UNWRAPPED_VALUE_RESULT)
-            .at(GET_ROUTE)
-            .at(get("/kv/get/{key}").compatible().about("Return a value as a string, or as numbers with type=bytes."));
+            .route(GET_ROUTE)
+            .route(get("/kv/get/{key}")
+                    .compatible()
+                    .withSummary("Return a value as a string, or as numbers with type=bytes."));
     static final CommandSpec SET = DEDUPLICATED
             .write("kv.set", "Sets a key, if its condition holds.")
             .takes(KvFields.SET_ARGUMENTS)
             .returns(KvFields.SET_RESULT)
             .redis("SET", -3, KeySpec.ONE, DENYOOM)
-            .at(PUT_ROUTE)
-            .at(post("/kv/set").compatible());
+            .route(PUT_ROUTE)
+            .route(post("/kv/set").compatible());
     static final CommandSpec SETNX = DEDUPLICATED
             .write("kv.setnx", "Sets a key that does not exist.")
             .variantOf(SET)
@@ -131,106 +135,113 @@ public final class KvValueDescriptors {
             .variantOf(SET)
             .redis("PSETEX", 4, KeySpec.ONE, DENYOOM);
     static final CommandSpec GETSET = DEDUPLICATED
-            .take("kv.getset", "Sets a key and returns its old value.")
+            .writeReturningData("kv.getset", "Sets a key and returns its old value.")
             .takes(NEW_VALUE)
             .redis("GETSET", 3, KeySpec.ONE, DENYOOM, FAST)
             .returns(UNWRAPPED_VALUE_RESULT)
-            .at(GETSET_ROUTE)
-            .at(post("/kv/{key}/getset").compatible());
+            .route(GETSET_ROUTE)
+            .route(post("/kv/{key}/getset").compatible());
     static final CommandSpec GETDEL = DEDUPLICATED
-            .take("kv.getdel", "Returns a value and removes the key.")
+            .writeReturningData("kv.getdel", "Returns a value and removes the key.")
             .redis("GETDEL", 2, KeySpec.ONE, FAST)
-            .countedAs("getset")
-            .at(GETDEL_ROUTE);
-    static final CommandSpec GETEX = ON_KEY.take("kv.getex", "Returns a value and changes when the key expires.")
+            .withMetricLabel("getset")
+            .route(GETDEL_ROUTE);
+    static final CommandSpec GETEX = SINGLE_KEY
+            .writeReturningData("kv.getex", "Returns a value and changes when the key expires.")
             .takes(KvFields.EXPIRY_ARGUMENTS, optional(KvFields.PERSIST, KvFields.VALUE_FORMAT, KvFields.WITH_VERSION))
             .redis("GETEX", -2, KeySpec.ONE, FAST)
-            .retried(RetrySafety.FREELY)
-            .countedAs("getset");
+            .withRetrySafety(RetrySafety.FREELY)
+            .withMetricLabel("getset");
     static final CommandSpec MGET = ALL.read("kv.mget", "Returns the values of several keys.")
             .takes(KvFields.KEYS)
             .returns(array("values", ANY, "The value of each key; null if it is absent."))
-            .of(ResourceKind.KEY, KvFields.KEYS)
+            .onResource(ResourceKind.KEY, KvFields.KEYS)
             .redis("MGET", -2, KeySpec.ALL, FAST)
-            .at(MGET_ROUTE);
+            .route(MGET_ROUTE);
     static final CommandSpec MSET = ALL.write("kv.mset", "Sets several keys atomically.")
             .takes(PAIRS)
             .returns(SUCCESS)
-            .of(ResourceKind.KEY, PAIRS)
-            .retried(RetrySafety.IN_SESSION)
+            .onResource(ResourceKind.KEY, PAIRS)
+            .withRetrySafety(RetrySafety.IN_SESSION)
             .redis("MSET", -3, KeySpec.EVERY_SECOND, DENYOOM)
-            .at(MSET_ROUTE);
+            .route(MSET_ROUTE);
     static final CommandSpec MSETNX = ALL.write("kv.msetnx", "Sets several keys if none of them exists.")
             .variantOf(MSET)
-            .of(ResourceKind.KEY, PAIRS)
-            .retried(RetrySafety.IN_SESSION)
+            .onResource(ResourceKind.KEY, PAIRS)
+            .withRetrySafety(RetrySafety.IN_SESSION)
             .redis("MSETNX", -3, KeySpec.EVERY_SECOND, DENYOOM)
-            .at(MSETNX_ROUTE)
-            .at(post("/kv/msetnx").compatible());
+            .route(MSETNX_ROUTE)
+            .route(post("/kv/msetnx").compatible());
     static final CommandSpec MSETEX = ALL.write(
                     "kv.msetex", "Sets several keys atomically, with a condition and a time to live.")
             .redisOnly("MSETEX", -4, KeySpec.COUNTED_PAIRS, DENYOOM);
-    static final CommandSpec DELIFEQ =
-            ALL.take("kv.delifeq", "Removes a key if it has this value.").redisOnly("DELIFEQ", 3, KeySpec.ONE, FAST);
+    static final CommandSpec DELIFEQ = ALL.writeReturningData("kv.delifeq", "Removes a key if it has this value.")
+            .redisOnly("DELIFEQ", 3, KeySpec.ONE, FAST);
     static final CommandSpec APPEND = DEDUPLICATED
             .write("kv.append", "Appends to a value.")
             .takes(NEW_VALUE)
             .returns(LENGTH, VERSION)
             .redis("APPEND", 3, KeySpec.ONE, DENYOOM, FAST)
-            .at(post("/api/v1/kv/{key}/append"))
-            .at(post("/kv/{key}/append").compatible());
-    static final CommandSpec STRLEN = ON_KEY.read("kv.strlen", "Returns the length of a value.")
+            .route(post("/api/v1/kv/{key}/append"))
+            .route(post("/kv/{key}/append").compatible());
+    static final CommandSpec STRLEN = SINGLE_KEY
+            .read("kv.strlen", "Returns the length of a value.")
             .returns(LENGTH)
             .redis("STRLEN", 2, KeySpec.ONE, FAST)
-            .at(get("/api/v1/kv/{key}/strlen").about("Return the length of a value in bytes; 0 if the key is absent."))
-            .at(get("/kv/{key}/strlen").compatible());
-    static final CommandSpec GETRANGE = ON_KEY.read("kv.getrange", "Returns a part of a value.")
+            .route(get("/api/v1/kv/{key}/strlen")
+                    .withSummary("Return the length of a value in bytes; 0 if the key is absent."))
+            .route(get("/kv/{key}/strlen").compatible());
+    static final CommandSpec GETRANGE = SINGLE_KEY
+            .read("kv.getrange", "Returns a part of a value.")
             .takes(KvFields.START, KvFields.END)
             .redis("GETRANGE", 4, KeySpec.ONE)
             .returns(UNWRAPPED_VALUE_RESULT)
-            .at(GETRANGE_ROUTE)
-            .at(get("/kv/{key}/getrange").compatible());
-    static final CommandSpec SUBSTR = ON_KEY.read("kv.substr", "Returns a part of a value; the older name of GETRANGE.")
+            .route(GETRANGE_ROUTE)
+            .route(get("/kv/{key}/getrange").compatible());
+    static final CommandSpec SUBSTR = SINGLE_KEY
+            .read("kv.substr", "Returns a part of a value; the older name of GETRANGE.")
             .takes(KvFields.START, KvFields.END)
             .redis("SUBSTR", 4, KeySpec.ONE)
-            .countedAs("getrange");
+            .withMetricLabel("getrange");
     static final CommandSpec SETRANGE = DEDUPLICATED
             .write("kv.setrange", "Overwrites a part of a value.")
             .takes(KvFields.OFFSET, NEW_VALUE)
             .returns(LENGTH, VERSION)
             .redis("SETRANGE", 4, KeySpec.ONE, DENYOOM)
-            .at(post("/api/v1/kv/{key}/setrange"))
-            .at(post("/kv/{key}/setrange").compatible());
+            .route(post("/api/v1/kv/{key}/setrange"))
+            .route(post("/kv/{key}/setrange").compatible());
     static final CommandSpec INCR = DEDUPLICATED
-            .modify("kv.incr", "Adds one to an integer.")
+            .readWrite("kv.incr", "Adds one to an integer.")
             .takes(optional(AMOUNT, KvFields.DELTA))
             .returns(KvFields.INCREMENT_RESULT)
             .redis("INCR", 2, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec DECR = DEDUPLICATED
-            .modify("kv.decr", "Subtracts one from an integer.")
+            .readWrite("kv.decr", "Subtracts one from an integer.")
             .variantOf(INCR)
             .redis("DECR", 2, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec INCRBY = DEDUPLICATED
-            .modify("kv.incrby", "Adds to an integer.")
+            .readWrite("kv.incrby", "Adds to an integer.")
             .takes(AMOUNT)
             .returns(KvFields.INCREMENT_RESULT)
             .redis("INCRBY", 3, KeySpec.ONE, DENYOOM, FAST)
-            .countedAs("incr")
-            .at(post("/api/v1/kv/{key}/incr").about("Add to an integer.").requestBody(optional(AMOUNT)));
+            .withMetricLabel("incr")
+            .route(post("/api/v1/kv/{key}/incr")
+                    .withSummary("Add to an integer.")
+                    .requestBody(optional(AMOUNT)));
     static final CommandSpec DECRBY = DEDUPLICATED
-            .modify("kv.decrby", "Subtracts from an integer.")
+            .readWrite("kv.decrby", "Subtracts from an integer.")
             .variantOf(INCRBY)
             .redis("DECRBY", 3, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec INCRBYFLOAT = DEDUPLICATED
-            .modify("kv.incrbyfloat", "Adds to a decimal number.")
+            .readWrite("kv.incrbyfloat", "Adds to a decimal number.")
             .takes(KvFields.DECIMAL_AMOUNT)
             .returns(KvFields.TEXT_VALUE, VERSION)
             .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
-            .countedAs("incrfloat")
-            .at(post("/api/v1/kv/{key}/incrbyfloat")
-                    .about("Add to a decimal number; the exact sum is returned as text."));
+            .withMetricLabel("incrfloat")
+            .route(post("/api/v1/kv/{key}/incrbyfloat")
+                    .withSummary("Add to a decimal number; the exact sum is returned as text."));
     static final CommandSpec LIMIT_TAKE = DEDUPLICATED
-            .modify("limit.take", "Takes tokens from a rate limiter, if enough are available.")
+            .readWrite("limit.take", "Takes tokens from a rate limiter, if enough are available.")
             .takes(KvFields.RATE, optional(KvFields.PERIOD_MS, KvFields.BURST, KvFields.QUANTITY))
             .returns(
                     flag("allowed", "Whether the request is allowed. If not, no tokens were taken."),
@@ -241,8 +252,8 @@ public final class KvValueDescriptors {
                             "The time until this quantity is allowed; 0 if it was, -1 if it is more than" + " limit."),
                     integer("reset_after_ms", "The time until the limiter is fully refilled."))
             .redis("CL.THROTTLE", -5, KeySpec.ONE, DENYOOM, FAST)
-            .at(post("/api/v1/limit/{key}/take")
-                    .about("Take tokens from a rate limiter; the response says whether the request is allowed."));
+            .route(post("/api/v1/limit/{key}/take")
+                    .withSummary("Take tokens from a rate limiter; the response says whether the request is allowed."));
 
     private KvValueDescriptors() {}
 }

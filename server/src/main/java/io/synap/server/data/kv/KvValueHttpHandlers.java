@@ -44,7 +44,7 @@ final class KvValueHttpHandlers {
     }
 
     private void readKey(HttpServerExchange exchange) {
-        exchange.path(0, adapter.key);
+        exchange.decodePathVariable(0, adapter.key);
         adapter.checkKey(exchange.accessFilter());
     }
 
@@ -66,20 +66,20 @@ final class KvValueHttpHandlers {
     private void write(HttpServerExchange exchange, long entry, boolean raw) {
         long version = KeyValueEntry.version(entry);
         String entityTagVariant = raw ? EntityTags.RAW : "";
-        exchange.version(version, entityTagVariant);
+        exchange.setVersion(version, entityTagVariant);
         String ifMatch = exchange.header(HeaderNames.IF_MATCH);
         if (ifMatch != null && !EntityTags.matchesStrongly(ifMatch, version)) {
             throw new SynapException(ErrorCode.VERSION_MISMATCH);
         }
         String ifNoneMatch = exchange.header(HeaderNames.IF_NONE_MATCH);
         if (ifNoneMatch != null && EntityTags.matchesRepresentation(ifNoneMatch, version, entityTagVariant)) {
-            exchange.status(304);
+            exchange.setStatus(304);
             return;
         }
         if (raw) {
-            exchange.contentType(HeaderNames.BYTES);
+            exchange.setContentType(HeaderNames.OCTET_STREAM);
             if (KeyValueEntry.isLarge(entry)) {
-                exchange.stream(replies.retain(entry, LargeValueBody.Form.BYTES, LargeValueBody.BARE));
+                exchange.stream(replies.retainLargeValue(entry, LargeValueBody.Form.BYTES, LargeValueBody.BARE));
             } else {
                 exchange.out().verbatim(KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
             }
@@ -99,10 +99,10 @@ final class KvValueHttpHandlers {
             }
             JsonObjectReader fields = exchange.fields();
             ValueJsonCodec.read(fields, adapter.value);
-            options = KvSetOptions.of(fields, adapter.now());
+            options = KvSetOptions.of(fields, adapter.wallClockMillis());
         } else {
             adapter.value.set(exchange.body());
-            options = KvSetOptions.of(exchange.query(), adapter.now());
+            options = KvSetOptions.of(exchange.query(), adapter.wallClockMillis());
         }
         if (options.returnsOld()) {
             exchange.accessFilter().requireAdditional(Permission.READ, adapter.key);
@@ -113,7 +113,7 @@ final class KvValueHttpHandlers {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
         boolean created = !adapter.wasPresent();
-        exchange.status(created ? 201 : 200).version(outcome.version());
+        exchange.setStatus(created ? 201 : 200).setVersion(outcome.version());
         ResultEncoder out = exchange.out().beginObject();
         ValueJsonCodec.writeKey(out, adapter.key);
         out.name("version").number(outcome.version()).name("created").flag(created);
@@ -130,7 +130,7 @@ final class KvValueHttpHandlers {
         if (match != null) {
             result = EntityTags.isAny(match)
                     ? result.withFlags(OperationFlags.IF_PRESENT)
-                    : result.ifVersion(EntityTags.expectedVersion(match, replies::version));
+                    : result.ifVersion(EntityTags.expectedVersion(match, replies::readKeyVersion));
         }
         return mustBeAbsent(exchange) ? result.withFlags(OperationFlags.IF_ABSENT) : result;
     }
@@ -146,7 +146,7 @@ final class KvValueHttpHandlers {
         if (noneMatch == null || EntityTags.isAny(noneMatch)) {
             return noneMatch != null;
         }
-        long currentVersion = replies.version();
+        long currentVersion = replies.readKeyVersion();
         if (currentVersion != 0 && EntityTags.matchesWeakly(noneMatch, currentVersion)) {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
@@ -160,11 +160,12 @@ final class KvValueHttpHandlers {
         }
         String match = exchange.header(HeaderNames.IF_MATCH);
         // A version of -1 deletes unconditionally.
-        long version =
-                match == null || EntityTags.isAny(match) ? -1 : EntityTags.expectedVersion(match, replies::version);
+        long version = match == null || EntityTags.isAny(match)
+                ? -1
+                : EntityTags.expectedVersion(match, replies::readKeyVersion);
         if (!adapter.delete(version, /* returnOld= */ false)) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
-        exchange.status(204);
+        exchange.setStatus(204);
     }
 }

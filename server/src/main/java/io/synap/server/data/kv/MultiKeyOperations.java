@@ -34,11 +34,11 @@ final class MultiKeyOperations {
     private final KvServiceAdapter adapter;
     private final CommandLimits limits;
     /** The keys that the client of the current command may set. */
-    private ResourceAccessFilter allowed = ResourceAccessFilter.ALL;
+    private ResourceAccessFilter accessFilter = ResourceAccessFilter.ALL;
 
     /** Receives the entry of each key, 0 if the key is absent or a collection, under the shard's lock. */
-    interface Reader {
-        void read(ResultEncoder out, long entry);
+    interface EntryResultWriter {
+        void writeEntry(ResultEncoder out, long entry);
     }
 
     MultiKeyOperations(KvServiceAdapter adapter, CommandLimits limits) {
@@ -50,27 +50,27 @@ final class MultiKeyOperations {
      * Returns the array {@code keys}, after checking that its elements are strings or bytes, permitted for the client,
      * and served here.
      */
-    JsonNode keys(CommandCall call) {
+    JsonNode validatedKeys(CommandCall call) {
         JsonNode keys = call.payload().array(KvFields.KEYS, limits.batchMax());
-        ResourceAccessFilter allowed = call.accessFilter();
+        ResourceAccessFilter accessFilter = call.accessFilter();
         boolean servesAll = adapter.access().groups().servesAll();
         long shards = 0;
         for (JsonNode key : keys) {
             if (!key.isTextual() && !key.isBinary()) {
                 throw JsonObjectReader.invalid("field 'keys' must hold strings");
             }
-            if (!allowed.allowsAllNames() || !servesAll) {
+            if (!accessFilter.allowsAllNames() || !servesAll) {
                 adapter.readKey(key);
-                allowed.require(adapter.key);
+                accessFilter.require(adapter.key);
                 shards |= 1L << HashSlots.shardOf(adapter.key.address(), adapter.key.length());
             }
         }
-        adapter.access().ensureServed(shards);
+        adapter.access().requireShardsServed(shards);
         return keys;
     }
 
     /** Runs work on keys while their shards are locked. Returns false, and runs nothing, if they are too many for that. */
-    boolean tryAtomically(JsonNode keys, boolean writes, Runnable work) {
+    boolean tryRunAtomically(JsonNode keys, boolean writes, Runnable work) {
         if (keys.size() > ShardTransaction.ATOMIC_KEYS_MAX) {
             return false;
         }
@@ -98,12 +98,12 @@ final class MultiKeyOperations {
     }
 
     /** Reads the keys into the open array of the reply, and ends the reply. */
-    void read(CommandCall call, JsonNode keys, Reader reader) {
-        SlicedReplyWriter slicedRead = slicedRead(keys, reader);
+    void readAndRespond(CommandCall call, JsonNode keys, EntryResultWriter entryWriter) {
+        SlicedReplyWriter slicedRead = slicedRead(keys, entryWriter);
         // Inside a transaction, defer() is already atomic, because the shards are locked, and it enforces the
         // transaction's own result limit.
         if (adapter.access().isInTransaction()
-                || !tryAtomically(keys, /* writes= */ false, () -> readAtOnce(slicedRead, call.out()))) {
+                || !tryRunAtomically(keys, /* writes= */ false, () -> writeAllSlices(slicedRead, call.out()))) {
             call.defer(slicedRead);
         }
     }
@@ -112,7 +112,7 @@ final class MultiKeyOperations {
      * Writes all slices without yielding. The growing response counts towards the request heap budget, like a deferred
      * one.
      */
-    static void readAtOnce(SlicedReplyWriter slicedRead, ResultEncoder out) {
+    static void writeAllSlices(SlicedReplyWriter slicedRead, ResultEncoder out) {
         RequestHeapBudget budget = RequestHeapBudget.GLOBAL;
         long reservedBytes = 0;
         try {
@@ -131,26 +131,27 @@ final class MultiKeyOperations {
         }
     }
 
-    private SlicedReplyWriter slicedRead(JsonNode keys, Reader reader) {
+    private SlicedReplyWriter slicedRead(JsonNode keys, EntryResultWriter entryWriter) {
         return new SlicedReplyWriter() {
-            private int next;
+            private int nextKeyIndex;
 
             @Override
             public boolean write(ResultEncoder out) {
-                KeyScanVisitor visitor = entry -> reader.read(out, KeyValueEntry.isString(entry) ? entry : 0);
+                KeyScanVisitor visitor =
+                        entry -> entryWriter.writeEntry(out, KeyValueEntry.isString(entry) ? entry : 0);
                 int sizeBefore = out.size();
-                int end = Math.min(keys.size(), next + READS_PER_SLICE);
-                while (next < end && out.size() - sizeBefore < READ_BYTES_PER_SLICE) {
-                    adapter.readKey(keys.get(next));
-                    if (!adapter.read(visitor)) {
-                        reader.read(out, 0);
+                int end = Math.min(keys.size(), nextKeyIndex + READS_PER_SLICE);
+                while (nextKeyIndex < end && out.size() - sizeBefore < READ_BYTES_PER_SLICE) {
+                    adapter.readKey(keys.get(nextKeyIndex));
+                    if (!adapter.readEntry(visitor)) {
+                        entryWriter.writeEntry(out, 0);
                     }
-                    next++;
+                    nextKeyIndex++;
                     if (out.size() > limits.replyBytesMax()) {
                         throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
                     }
                 }
-                if (next < keys.size()) {
+                if (nextKeyIndex < keys.size()) {
                     return false;
                 }
                 out.endArray().endObject();
@@ -160,9 +161,9 @@ final class MultiKeyOperations {
     }
 
     /** Deletes the keys of a request, and replies with their number. */
-    void delete(CommandCall call) {
-        JsonNode keys = keys(call);
-        if (!tryAtomically(
+    void deleteAndRespond(CommandCall call) {
+        JsonNode keys = validatedKeys(call);
+        if (!tryRunAtomically(
                 keys,
                 /* writes= */ true,
                 () -> slicedDeletion(keys, keys.size()).write(call.out()))) {
@@ -177,18 +178,18 @@ final class MultiKeyOperations {
     /** Deletes a limited number of keys in each time slice. If the log is full, it continues later. */
     private SlicedReplyWriter slicedDeletion(JsonNode keys, int keysPerSlice) {
         return new SlicedReplyWriter() {
-            private int next;
+            private int nextKeyIndex;
             private int deleted;
 
             @Override
             public boolean write(ResultEncoder out) {
-                int end = Math.min(keys.size(), next + keysPerSlice);
-                while (next < end) {
-                    adapter.readKey(keys.get(next));
+                int end = Math.min(keys.size(), nextKeyIndex + keysPerSlice);
+                while (nextKeyIndex < end) {
+                    adapter.readKey(keys.get(nextKeyIndex));
                     deleted += adapter.delete(-1, /* returnOld= */ false) ? 1 : 0;
-                    next++;
+                    nextKeyIndex++;
                 }
-                if (next < keys.size()) {
+                if (nextKeyIndex < keys.size()) {
                     return false;
                 }
                 out.beginObject().name("deleted").number(deleted).endObject();
@@ -203,8 +204,8 @@ final class MultiKeyOperations {
      *
      * @return the number of pairs; -1 if a key existed and that was not allowed
      */
-    int set(CommandCall call, JsonObjectReader fields, boolean onlyIfAllAbsent) {
-        allowed = call.accessFilter();
+    int setPairs(CommandCall call, JsonObjectReader fields, boolean onlyIfAllAbsent) {
+        accessFilter = call.accessFilter();
         KvService kvService = adapter.kvService();
         kvService.beginSetAll();
         int count = 0;
@@ -239,7 +240,7 @@ final class MultiKeyOperations {
         }
     }
 
-    /** Adds one element of {@code pairs} to the batch, and returns its estimated log bytes. */
+    /** Adds one key-value pair to the batch, and returns its estimated log bytes. */
     private long addPair(JsonObjectReader fields, JsonNode pair) {
         if (!pair.isArray()) {
             return addObjectPair(fields.element(KvFields.PAIRS, pair));
@@ -260,16 +261,16 @@ final class MultiKeyOperations {
     private long addObjectPair(JsonObjectReader fields) {
         adapter.readKey(fields);
         ValueJsonCodec.read(fields, adapter.value);
-        return addToBatch(TtlArgumentParser.read(fields, adapter.now()));
+        return addToBatch(TtlArgumentParser.read(fields, adapter.wallClockMillis()));
     }
 
     private long addToBatch(long deadline) {
-        allowed.require(adapter.key);
+        accessFilter.require(adapter.key);
         adapter.kvService().addToSetAll(adapter.key, adapter.value, 0, adapter.toNodeTime(deadline));
         return (long) OPERATION_OVERHEAD_BYTES + adapter.key.length() + adapter.value.length();
     }
 
-    int limit(RequestParameters arguments) {
+    int pageLimit(RequestParameters arguments) {
         return ListPagination.limit(arguments, limits);
     }
 
@@ -286,7 +287,7 @@ final class MultiKeyOperations {
         if (!KeyValueEntry.isString(entry)) {
             out.name("type").text(KeyValueEntry.type(entry).text());
         }
-        long deadline = adapter.deadline(entry);
+        long deadline = adapter.wallClockDeadline(entry);
         if (deadline != 0) {
             out.name("expire_at_ms").number(deadline);
         }

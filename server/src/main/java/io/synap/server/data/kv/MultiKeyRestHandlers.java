@@ -31,7 +31,7 @@ final class MultiKeyRestHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add(KeyDescriptors.PAGE_ROUTE, this::listKeys)
+        registry.add(KeyDescriptors.LIST_KEYS_ROUTE, this::listKeys)
                 .add(KeyDescriptors.FLUSH_ROUTE, this::flush)
                 .add(KvValueDescriptors.MGET_ROUTE, this::get)
                 .add(KvValueDescriptors.MSET_ROUTE, this::set)
@@ -51,7 +51,7 @@ final class MultiKeyRestHandlers {
         int database = DatabaseParameter.of(arguments);
         boolean withMemory = arguments.flag(KvFields.WITH_MEMORY);
         KeyScanFilter keyFilter = new KeyScanFilter(pattern, prefix);
-        int limit = multiKey.limit(arguments);
+        int limit = multiKey.pageLimit(arguments);
         ResourceAccessFilter allowed = call.accessFilter();
         KeyScanPageWriter scan = new KeyScanPageWriter(
                 adapter.access(),
@@ -69,7 +69,7 @@ final class MultiKeyRestHandlers {
                             && pattern == null
                             && type == null
                             && allowed.allowsAllNames()
-                            && adapter.servesAll()) {
+                            && adapter.servesAllShards()) {
                         out.name("total").number(replies.keyCount());
                     }
                     out.endObject().endObject();
@@ -77,11 +77,11 @@ final class MultiKeyRestHandlers {
         ListPagination.begin(call);
         call.defer(out -> {
             // Other requests use the accessor between the slices.
-            adapter.access().select(database);
+            adapter.access().selectDatabase(database);
             try {
                 return scan.write(out);
             } finally {
-                adapter.access().select(0);
+                adapter.access().selectDatabase(0);
             }
         });
     }
@@ -91,13 +91,13 @@ final class MultiKeyRestHandlers {
         if (!"all".equals(call.arguments().textOrNull(KvFields.CONFIRM))) {
             throw JsonObjectReader.invalid("this deletes all keys; confirm it with confirm=all");
         }
-        replies.flush(call);
+        replies.flushAllKeysAndRespond(call);
     }
 
     private void get(CommandCall call) {
-        JsonNode keys = multiKey.keys(call);
+        JsonNode keys = multiKey.validatedKeys(call);
         ListPagination.begin(call);
-        multiKey.read(call, keys, this::writeFound);
+        multiKey.readAndRespond(call, keys, this::writeFound);
     }
 
     private void writeFound(ResultEncoder out, long entry) {
@@ -105,7 +105,8 @@ final class MultiKeyRestHandlers {
         ValueJsonCodec.writeKey(out, adapter.key);
         out.name("found").flag(entry != 0);
         if (entry != 0) {
-            ValueJsonCodec.writeField(out, "value", replies.values.address(entry), KeyValueEntry.valueLength(entry));
+            ValueJsonCodec.writeField(
+                    out, "value", replies.valueReader.address(entry), KeyValueEntry.valueLength(entry));
             LargeValueJsonEnvelope.writeTrailer(out, KeyValueEntry.version(entry), replies.ttlMillis(entry));
         } else {
             out.endObject();
@@ -113,23 +114,23 @@ final class MultiKeyRestHandlers {
     }
 
     private void set(CommandCall call) {
-        int count = multiKey.set(call, validatedPayload(call), /* onlyIfAllAbsent= */ false);
+        int count = multiKey.setPairs(call, validatedPayload(call), /* onlyIfAllAbsent= */ false);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("count").number(count).endObject();
     }
 
     private void setIfAbsent(CommandCall call) {
-        boolean done = multiKey.set(call, validatedPayload(call), /* onlyIfAllAbsent= */ true) >= 0;
+        boolean done = multiKey.setPairs(call, validatedPayload(call), /* onlyIfAllAbsent= */ true) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
     }
 
     /** Returns the payload after a check of the fields in its pairs. */
     private static JsonObjectReader validatedPayload(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        if (fields.any(KvFields.PAIRS) instanceof ArrayNode pairs) {
+        if (fields.requireNode(KvFields.PAIRS) instanceof ArrayNode pairs) {
             for (JsonNode pair : pairs) {
                 if (pair.isObject()) {
-                    JsonObjectReader.of(pair).allowOnly(KvFields.PAIR);
+                    JsonObjectReader.of(pair).allowOnly(KvFields.KEY_VALUE_WITH_EXPIRY);
                 }
             }
         }

@@ -32,7 +32,9 @@ public record RateLimit(long limit, long intervalNanos) {
      * @throws SynapException INVALID_ARGUMENT
      */
     public static RateLimit of(long limit, long rate, long periodMillis) {
-        if (!KvFields.BURST.allows(limit) || !KvFields.RATE.allows(rate) || !KvFields.PERIOD_MS.allows(periodMillis)) {
+        if (!KvFields.BURST.isInRange(limit)
+                || !KvFields.RATE.isInRange(rate)
+                || !KvFields.PERIOD_MS.isInRange(periodMillis)) {
             throw invalid("rate, period and burst of a limiter must be positive");
         }
         if (periodMillis > FILL_MILLIS_MAX) {
@@ -60,7 +62,7 @@ public record RateLimit(long limit, long intervalNanos) {
      * Returns the refill time of a quantity. Above the limit it exceeds the capacity, so that the request is refused.
      */
     long costNanos(long quantity) {
-        if (!KvFields.QUANTITY.allows(quantity)) {
+        if (!KvFields.QUANTITY.isInRange(quantity)) {
             throw invalid("the quantity must not be negative");
         }
         return Math.min(quantity, limit + 1) * intervalNanos;

@@ -34,7 +34,7 @@ final class RespDatabaseCommands {
         if (call.count() > 2 || (call.count() == 2 && !call.is(1, "SYNC") && !call.is(1, "ASYNC"))) {
             throw RespCommandContext.syntaxError();
         }
-        if (call.hasLogSpace(databases.logBytes())) {
+        if (call.ensureLogSpaceOrPostpone(databases.logBytes())) {
             databases.flush(first, last);
             call.reply().ok();
         }

@@ -51,13 +51,13 @@ final class RespKeyCommands {
         table.add(KeyDescriptors.PEXPIRE, call -> expire(call, ExpiryOption.PX));
         table.add(KeyDescriptors.EXPIREAT, call -> expire(call, ExpiryOption.EXAT));
         table.add(KeyDescriptors.PEXPIREAT, call -> expire(call, ExpiryOption.PXAT));
-        table.add(KeyDescriptors.EXPIRETIME, call -> replyDeadline(call, /* remaining= */ false, 1000));
-        table.add(KeyDescriptors.PEXPIRETIME, call -> replyDeadline(call, /* remaining= */ false, 1));
-        table.add(KeyDescriptors.TTL, call -> replyDeadline(call, /* remaining= */ true, 1000));
-        table.add(KeyDescriptors.PTTL, call -> replyDeadline(call, /* remaining= */ true, 1));
+        table.add(KeyDescriptors.EXPIRETIME, call -> replyTtlOrExpireTime(call, /* remaining= */ false, 1000));
+        table.add(KeyDescriptors.PEXPIRETIME, call -> replyTtlOrExpireTime(call, /* remaining= */ false, 1));
+        table.add(KeyDescriptors.TTL, call -> replyTtlOrExpireTime(call, /* remaining= */ true, 1000));
+        table.add(KeyDescriptors.PTTL, call -> replyTtlOrExpireTime(call, /* remaining= */ true, 1));
         table.add(
                 KeyDescriptors.PERSIST,
-                call -> call.reply().integer(kv.persist(call.nameAt(1)).applied()));
+                call -> call.reply().integer(kv.persist(call.checkedName(1)).applied()));
     }
 
     /** DEL and UNLINK. A name that is not a key deletes the room of that name. */
@@ -78,24 +78,25 @@ final class RespKeyCommands {
         }
     }
 
-    private boolean deleteKeyAt(RespCommandContext call, int key) {
-        return kv.delete(call.nameAt(key), 0, 0, ShardAccessor.noSink()).applied();
+    private boolean deleteKeyAt(RespCommandContext call, int keyIndex) {
+        return kv.delete(call.checkedName(keyIndex), 0, 0, ShardAccessor.noSink())
+                .applied();
     }
 
     private void deleteAtomically(RespCommandContext call, int keyCount) {
         ShardAccessor accessor = call.access();
-        accessor.begin(call.shardsOf(1, keyCount));
+        accessor.begin(call.shardMaskOf(1, keyCount));
         try {
-            checkRoomPermissions(call);
+            checkMayDeleteRooms(call);
             // Deleting a room also involves its exclusive consumer groups, so lock their shards before the first write.
             // A transaction or script has already done so.
             if (!call.loop().atomicExecutor().isExecuting()
                     && !accessor.transaction().hasWritten()) {
-                accessor.rooms().lockExclusiveGroups();
+                accessor.rooms().lockExclusiveGroupShards();
             }
             int removed = 0;
-            for (int key = 1; key <= keyCount; key++) {
-                removed += deleteKeyAt(call, key) ? 1 : 0;
+            for (int keyIndex = 1; keyIndex <= keyCount; keyIndex++) {
+                removed += deleteKeyAt(call, keyIndex) ? 1 : 0;
             }
             call.reply().integer(removed);
         } finally {
@@ -108,22 +109,22 @@ final class RespKeyCommands {
      * from the saved progress.
      */
     private void deleteInSlices(RespCommandContext call) {
-        SlicedCommandProgress progress = call.progress();
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         if (progress.nextArgument() == 1) {
-            checkRoomPermissions(call);
+            checkMayDeleteRooms(call);
         }
         while (progress.nextArgument() < call.count()) {
-            int key = progress.nextArgument();
-            if (call.isSliceOver(1) || !call.hasLogSpace(call.length(key))) {
+            int keyIndex = progress.nextArgument();
+            if (call.postponeIfSliceOver(1) || !call.ensureLogSpaceOrPostpone(call.length(keyIndex))) {
                 return;
             }
-            progress.addResults(deleteKeyAt(call, key) ? 1 : 0);
+            progress.addResults(deleteKeyAt(call, keyIndex) ? 1 : 0);
         }
         call.reply().integer(progress.total());
     }
 
     /** Checks that the client may delete the rooms among the keys, before anything is deleted. */
-    private static void checkRoomPermissions(RespCommandContext call) {
+    private static void checkMayDeleteRooms(RespCommandContext call) {
         boolean mayRemoveRooms =
                 call.accessFilter().permissions().allowsAll(PermissionDomain.STREAM, Permission.CONFIGURE);
         // Examine each shard only once for rooms that need a check, and skip the keys of shards without any. Bit i of
@@ -131,7 +132,7 @@ final class RespKeyCommands {
         long examinedShards = 0;
         long shardsWithRooms = 0;
         for (int i = 1; i < call.count(); i++) {
-            long key = call.key(i);
+            long key = call.checkedKeyAddress(i);
             if (examinedShards == -1L && shardsWithRooms == 0) {
                 continue;
             }
@@ -159,10 +160,12 @@ final class RespKeyCommands {
     /** @throws SynapException NO_PERMISSION if only a room has the name, and the client may not remove it as a key */
     private static void checkPermissionIfRoom(RespCommandContext call, int index) {
         ShardAccessor accessor = call.access();
-        StreamRoom room = accessor.openRoom(call.key(index), call.length(index));
+        StreamRoom room = accessor.openRoom(call.checkedKeyAddress(index), call.length(index));
         try {
-            if (room != null && accessor.lockedShard().peek(call.key(index), call.length(index), accessor.now()) == 0) {
-                accessor.rooms().require(Permission.CONFIGURE, room.database(), room.name());
+            if (room != null
+                    && accessor.lockedShard().peek(call.checkedKeyAddress(index), call.length(index), accessor.now())
+                            == 0) {
+                accessor.rooms().requireRoomPermission(Permission.CONFIGURE, room.database(), room.name());
             }
         } finally {
             accessor.close();
@@ -181,11 +184,11 @@ final class RespKeyCommands {
     }
 
     private static void countAtomically(RespCommandContext call, int keyCount, boolean touches) {
-        call.access().begin(call.shardsOf(1, keyCount));
+        call.access().begin(call.shardMaskOf(1, keyCount));
         try {
             int present = 0;
-            for (int key = 1; key <= keyCount; key++) {
-                present += RespKeyReader.exists(call, key, touches) ? 1 : 0;
+            for (int keyIndex = 1; keyIndex <= keyCount; keyIndex++) {
+                present += RespKeyReader.exists(call, keyIndex, touches) ? 1 : 0;
             }
             call.reply().integer(present);
         } finally {
@@ -194,9 +197,9 @@ final class RespKeyCommands {
     }
 
     private static void countInSlices(RespCommandContext call, boolean touches) {
-        SlicedCommandProgress progress = call.progress();
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         while (progress.nextArgument() < call.count()) {
-            if (call.isSliceOver(1)) {
+            if (call.postponeIfSliceOver(1)) {
                 return;
             }
             progress.addResults(RespKeyReader.exists(call, progress.nextArgument(), touches) ? 1 : 0);
@@ -206,8 +209,12 @@ final class RespKeyCommands {
 
     private void rename(RespCommandContext call, boolean onlyIfAbsent) {
         MoveRequest moveRequest = new MoveRequest(
-                Kind.RENAME, call.nameAt(1), call.nameAt(2), call.access().database(), !onlyIfAbsent);
-        execute(call, moveRequest, result -> replyRenamed(call, result, onlyIfAbsent));
+                Kind.RENAME,
+                call.checkedName(1),
+                call.checkedName(2),
+                call.access().database(),
+                !onlyIfAbsent);
+        executeMove(call, moveRequest, result -> replyRenamed(call, result, onlyIfAbsent));
     }
 
     private static void replyRenamed(RespCommandContext call, MoveResult result, boolean onlyIfAbsent) {
@@ -243,12 +250,13 @@ final class RespKeyCommands {
         if (kind == Kind.COPY) {
             ensureRoomCanBeCopied(call);
         }
-        MoveRequest moveRequest = new MoveRequest(kind, call.nameAt(1), call.nameAt(targetArgument), database, replace);
-        execute(call, moveRequest, result -> call.reply().integer(result == MoveResult.DONE));
+        MoveRequest moveRequest =
+                new MoveRequest(kind, call.checkedName(1), call.checkedName(targetArgument), database, replace);
+        executeMove(call, moveRequest, result -> call.reply().integer(result == MoveResult.DONE));
     }
 
     private void ensureRoomCanBeCopied(RespCommandContext call) {
-        StreamRoom room = call.access().openRoom(call.key(1), call.length(1));
+        StreamRoom room = call.access().openRoom(call.checkedKeyAddress(1), call.length(1));
         RoomConsumerGroups groups = room == null ? null : room.groups();
         int groupCount = groups == null ? 0 : groups.size();
         call.access().close();
@@ -262,23 +270,24 @@ final class RespKeyCommands {
      * Runs a rename, copy or move. A large collection is first copied in time slices (staged). If the log is full, the
      * command is retried later.
      */
-    private void execute(RespCommandContext call, MoveRequest moveRequest, Consumer<MoveResult> reply) {
-        KeyMoveService moves = kv.moves();
-        KeyMoveService.StagedMove staged = moves.stage(moveRequest);
+    private void executeMove(RespCommandContext call, MoveRequest moveRequest, Consumer<MoveResult> reply) {
+        KeyMoveService moveService = kv.moves();
+        KeyMoveService.StagedMove staged = moveService.beginStagingIfLarge(moveRequest);
         if (staged == null) {
-            if (call.hasLogSpace(moves.logBytes(moveRequest))) {
-                reply.accept(moves.execute(moveRequest));
+            if (call.ensureLogSpaceOrPostpone(moveService.estimateLogBytes(moveRequest))) {
+                reply.accept(moveService.execute(moveRequest));
             }
             return;
         }
-        call.run(new ResumableCommand() {
+        call.runResumable(new ResumableCommand() {
             @Override
             public boolean step(RespCommandContext request) {
-                boolean isLast = staged.step() && request.hasLogSpace(moves.logBytes(moveRequest));
-                if (isLast) {
+                boolean isReadyToApply = staged.stageNextChunk()
+                        && request.ensureLogSpaceOrPostpone(moveService.estimateLogBytes(moveRequest));
+                if (isReadyToApply) {
                     reply.accept(staged.execute());
                 }
-                return isLast;
+                return isReadyToApply;
             }
 
             @Override
@@ -296,7 +305,8 @@ final class RespKeyCommands {
     private void expire(RespCommandContext call, ExpiryOption unit) {
         int conditions = parseExpireConditions(call);
         long deadline = unit.deadlineAllowingPast(call, 2);
-        call.reply().integer(kv.expire(call.nameAt(1), deadline, conditions).number());
+        call.reply()
+                .integer(kv.expire(call.checkedName(1), deadline, conditions).number());
     }
 
     private static int parseExpireConditions(RespCommandContext call) {
@@ -314,12 +324,12 @@ final class RespKeyCommands {
                 throw RespCommandContext.error("Unsupported option " + call.text(i));
             }
         }
-        boolean absent = (conditions & OperationFlags.IF_ABSENT) != 0;
-        if (absent && conditions != OperationFlags.IF_ABSENT) {
+        boolean hasNx = (conditions & OperationFlags.IF_ABSENT) != 0;
+        if (hasNx && conditions != OperationFlags.IF_ABSENT) {
             throw RespCommandContext.error("NX and XX, GT or LT options at the same time are not compatible");
         }
-        int both = OperationFlags.IF_LATER | OperationFlags.IF_EARLIER;
-        if ((conditions & both) == both) {
+        int gtAndLt = OperationFlags.IF_LATER | OperationFlags.IF_EARLIER;
+        if ((conditions & gtAndLt) == gtAndLt) {
             throw RespCommandContext.error("GT and LT options at the same time are not compatible");
         }
         return conditions;
@@ -331,7 +341,7 @@ final class RespKeyCommands {
      *
      * @param unitMillis 1 for milliseconds, 1000 for rounded seconds
      */
-    private static void replyDeadline(RespCommandContext call, boolean remaining, int unitMillis) {
+    private static void replyTtlOrExpireTime(RespCommandContext call, boolean remaining, int unitMillis) {
         long deadline = RespKeyReader.deadline(call, 1);
         if (deadline < 0) {
             call.recordMiss();

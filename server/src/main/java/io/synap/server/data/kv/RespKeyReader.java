@@ -18,10 +18,10 @@ final class RespKeyReader {
     /** Writes the value of a key. Returns false, and writes nothing, if the key does not exist. */
     static boolean writeValue(RespCommandContext call, int argument, RespReplyEncoder reply) {
         ShardAccessor accessor = call.access();
-        long entry = accessor.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
+        long entry = accessor.openEntry(call.checkedKeyAddress(argument), call.length(argument), ValueType.STRING);
         try {
             if (entry == 0) {
-                accessor.notifyKeyMiss(call.key(argument), call.length(argument));
+                accessor.notifyKeyMiss(call.checkedKeyAddress(argument), call.length(argument));
             } else {
                 reply.value(entry, accessor.lockedShard());
             }
@@ -34,9 +34,9 @@ final class RespKeyReader {
     /** Whether a key or a room with this name exists. */
     static boolean exists(RespCommandContext call, int argument, boolean touches) {
         ShardAccessor accessor = call.access();
-        long key = call.key(argument);
+        long key = call.checkedKeyAddress(argument);
         int length = call.length(argument);
-        long entry = touches ? accessor.openEntry(key, length) : accessor.peekEntry(key, length);
+        long entry = touches ? accessor.openEntry(key, length) : accessor.openEntryWithoutTouch(key, length);
         try {
             boolean found = entry != 0 || findReadableRoom(call, key, length) != null;
             if (!found) {
@@ -61,9 +61,9 @@ final class RespKeyReader {
     /** Returns the reply of TYPE. A key takes precedence over a room of the same name. */
     static String type(RespCommandContext call, int argument) {
         ShardAccessor accessor = call.access();
-        long key = call.key(argument);
+        long key = call.checkedKeyAddress(argument);
         int length = call.length(argument);
-        long entry = accessor.peekEntry(key, length);
+        long entry = accessor.openEntryWithoutTouch(key, length);
         try {
             if (entry != 0) {
                 return KeyValueEntry.type(entry).text();
@@ -81,10 +81,10 @@ final class RespKeyReader {
     /** The length of a key's value; -1 if the key does not exist. */
     static int valueLength(RespCommandContext call, int argument) {
         ShardAccessor accessor = call.access();
-        long entry = accessor.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
+        long entry = accessor.openEntry(call.checkedKeyAddress(argument), call.length(argument), ValueType.STRING);
         try {
             if (entry == 0) {
-                accessor.notifyKeyMiss(call.key(argument), call.length(argument));
+                accessor.notifyKeyMiss(call.checkedKeyAddress(argument), call.length(argument));
             }
             return entry == 0 ? -1 : KeyValueEntry.valueLength(entry);
         } finally {
@@ -95,14 +95,14 @@ final class RespKeyReader {
     /** A key's deadline in the node's time; 0 if it has none, -1 if the key does not exist. */
     static long deadline(RespCommandContext call, int argument) {
         ShardAccessor accessor = call.access();
-        long entry = accessor.peekEntry(call.key(argument), call.length(argument));
+        long entry = accessor.openEntryWithoutTouch(call.checkedKeyAddress(argument), call.length(argument));
         try {
             if (entry != 0) {
                 return KeyValueEntry.deadline(entry);
             }
-            StreamRoom room = findReadableRoom(call, call.key(argument), call.length(argument));
+            StreamRoom room = findReadableRoom(call, call.checkedKeyAddress(argument), call.length(argument));
             if (room == null) {
-                accessor.notifyKeyMiss(call.key(argument), call.length(argument));
+                accessor.notifyKeyMiss(call.checkedKeyAddress(argument), call.length(argument));
             }
             return room == null ? -1 : room.expiresAt();
         } finally {
@@ -116,9 +116,9 @@ final class RespKeyReader {
      */
     static void inspect(
             RespCommandContext call, int argument, LongConsumer entryHandler, Consumer<StreamRoom> roomHandler) {
-        long entry = call.access().peekEntry(call.key(argument), call.length(argument));
+        long entry = call.access().openEntryWithoutTouch(call.checkedKeyAddress(argument), call.length(argument));
         try {
-            StreamRoom room = findReadableRoom(call, call.key(argument), call.length(argument));
+            StreamRoom room = findReadableRoom(call, call.checkedKeyAddress(argument), call.length(argument));
             if (entry != 0) {
                 entryHandler.accept(entry);
             } else if (room != null) {

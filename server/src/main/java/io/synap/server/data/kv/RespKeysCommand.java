@@ -42,7 +42,10 @@ final class RespKeysCommand {
         this.matchedKeys = loop.newReply(call.reply().isResp3());
         this.arguments = SlowLog.truncateArguments(call.arguments());
         this.collector = new KeyCollector(
-                matchedKeys, call.accessFilter(), Glob.forScan(call.arguments().bytes(1)), null);
+                matchedKeys,
+                call.accessFilter(),
+                Glob.withComplexityLimit(call.arguments().bytes(1)),
+                null);
     }
 
     static void execute(RespCommandContext call) {
@@ -108,7 +111,7 @@ final class RespKeysCommand {
 
     private void scanUntil(long deadlineNanos) {
         ShardAccessor accessor = loop.access();
-        accessor.tick();
+        accessor.refreshClockAndBudget();
         matchedKeys.sizeLimit.beginCommand();
         int steps = 0;
         do {

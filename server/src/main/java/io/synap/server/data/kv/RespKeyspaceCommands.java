@@ -47,7 +47,7 @@ final class RespKeyspaceCommands {
                 }
                 count = (int) Math.min(SCAN_COUNT_MAX, requested);
             } else if (call.is(i, "MATCH")) {
-                pattern = Glob.forScan(call.arguments().bytes(i + 1));
+                pattern = Glob.withComplexityLimit(call.arguments().bytes(i + 1));
             } else if (call.is(i, "TYPE")) {
                 type = call.text(i + 1);
             } else {

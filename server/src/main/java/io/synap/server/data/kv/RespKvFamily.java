@@ -14,7 +14,7 @@ public final class RespKvFamily {
     public static void register(RespEventLoop loop, StreamLimits streams) {
         RespCommandTable table = loop.commands();
         KvService kv = new KvService(loop.access());
-        RespReplyEncoder reply = loop.call().reply();
+        RespReplyEncoder reply = loop.commandContext().reply();
         new RespStringCommands(reply, kv).register(table);
         new RespStringWriteCommands(reply, kv).register(table);
         new RespRateLimitCommands(kv).register(table);

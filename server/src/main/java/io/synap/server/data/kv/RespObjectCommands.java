@@ -45,7 +45,7 @@ public final class RespObjectCommands {
 
     private static String encodingOf(long entry) {
         if (!KeyValueEntry.isString(entry)) {
-            return CollectionCursor.encoding(entry);
+            return CollectionCursor.redisEncodingName(entry);
         }
         if (isInteger(entry)) {
             return "int";
@@ -81,7 +81,11 @@ public final class RespObjectCommands {
                 2,
                 entry -> idleTime(call, KeyValueEntry.idleMillis(entry, now)),
                 room -> idleTime(
-                        call, now - (room.length() == 0 ? room.created() : StoredStreamEvent.time(room.lastEvent()))));
+                        call,
+                        now
+                                - (room.length() == 0
+                                        ? room.createdMillis()
+                                        : StoredStreamEvent.appendTimeMillis(room.lastEvent()))));
     }
 
     private static void idleTime(RespCommandContext call, long millis) {

@@ -33,7 +33,7 @@ final class RespRateLimitCommands {
         // In redis-cell, max_burst excludes the first request.
         long limit = Math.min(call.integer(2), Long.MAX_VALUE - 1) + 1;
         RateLimit rate = RateLimit.of(limit, call.integer(3), periodSeconds * MILLIS_PER_SECOND);
-        RateLimit.AcquireResult result = kv.tryAcquire(call.nameAt(1), rate, quantity);
+        RateLimit.AcquireResult result = kv.tryAcquire(call.checkedName(1), rate, quantity);
         RespReplyEncoder reply = call.reply();
         reply.array(5);
         reply.integer(result.allowed() ? 0 : 1);

@@ -68,10 +68,10 @@ final class RespStringCommands {
         }
         call.reply().array(keyCount);
         ShardAccessor accessor = call.access();
-        accessor.begin(call.shardsOf(1, keyCount));
+        accessor.begin(call.shardMaskOf(1, keyCount));
         try {
             for (int i = 1; i <= keyCount; i++) {
-                writeValueOrNull(call, i, accessor.findLocked(call.key(i), call.length(i)), call.reply());
+                writeValueOrNull(call, i, accessor.findLocked(call.checkedKeyAddress(i), call.length(i)), call.reply());
             }
         } finally {
             accessor.commit();
@@ -82,14 +82,14 @@ final class RespStringCommands {
      * Runs a large MGET non-atomically. Returning without a reply makes the command continue in the next time slice.
      */
     private static void getAllInSlices(RespCommandContext call) {
-        SlicedCommandProgress progress = call.progress();
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         RespReplyEncoder values = progress.partialReply(call);
         while (progress.nextArgument() < call.count()) {
-            if (call.isSliceOver(1)) {
+            if (call.postponeIfSliceOver(1)) {
                 return;
             }
             int argument = progress.nextArgument();
-            long entry = call.access().openEntry(call.key(argument), call.length(argument));
+            long entry = call.access().openEntry(call.checkedKeyAddress(argument), call.length(argument));
             try {
                 writeValueOrNull(call, argument, entry, values);
             } finally {
@@ -103,7 +103,7 @@ final class RespStringCommands {
 
     /** MGET replies with null for a key of another type. */
     private static void writeValueOrNull(RespCommandContext call, int argument, long entry, RespReplyEncoder reply) {
-        long key = call.key(argument);
+        long key = call.checkedKeyAddress(argument);
         int length = call.length(argument);
         if (entry == 0) {
             call.access().notifyKeyMiss(key, length);
@@ -121,7 +121,7 @@ final class RespStringCommands {
         }
         kv.beginSetAll();
         for (int i = 1; i < call.count(); i += 2) {
-            kv.addToSetAll(call.nameAt(i), call.argument(i + 1), 0, 0);
+            kv.addToSetAll(call.checkedName(i), call.argument(i + 1), 0, 0);
         }
         boolean done = kv.setAll(onlyIfAllAbsent ? OperationFlags.IF_ABSENT : 0);
         if (onlyIfAllAbsent) {
@@ -132,17 +132,17 @@ final class RespStringCommands {
     }
 
     private void append(RespCommandContext call) {
-        replyNumber(call, kv.append(call.nameAt(1), call.argument(2)));
+        replyNumber(call, kv.append(call.checkedName(1), call.argument(2)));
     }
 
     private static void getRange(RespCommandContext call) {
         long start = call.integer(2);
         long end = call.integer(3);
         ShardAccessor accessor = call.access();
-        long entry = accessor.openEntry(call.key(1), call.length(1), ValueType.STRING);
+        long entry = accessor.openEntry(call.checkedKeyAddress(1), call.length(1), ValueType.STRING);
         try {
             if (entry == 0) {
-                accessor.notifyKeyMiss(call.key(1), call.length(1));
+                accessor.notifyKeyMiss(call.checkedKeyAddress(1), call.length(1));
                 call.recordMiss();
             }
             long total = entry == 0 ? 0 : KeyValueEntry.valueLength(entry);
@@ -169,14 +169,14 @@ final class RespStringCommands {
         }
         long growthBytes = call.length(3) == 0 ? 0 : Math.min(offset, Integer.MAX_VALUE);
         // If the write-ahead log is full, the command is retried later.
-        if (!call.hasLogSpace(call.length(1) + growthBytes + call.length(3))) {
+        if (!call.ensureLogSpaceOrPostpone(call.length(1) + growthBytes + call.length(3))) {
             return;
         }
-        replyNumber(call, kv.setRange(call.nameAt(1), offset, call.argument(3)));
+        replyNumber(call, kv.setRange(call.checkedName(1), offset, call.argument(3)));
     }
 
     private void increment(RespCommandContext call, long delta) {
-        replyNumber(call, kv.increment(call.nameAt(1), delta));
+        replyNumber(call, kv.increment(call.checkedName(1), delta));
     }
 
     private void decrementBy(RespCommandContext call) {
@@ -194,11 +194,11 @@ final class RespStringCommands {
     }
 
     private void incrementFloat(RespCommandContext call) {
-        int shard = HashSlots.shardOf(call.key(1), call.length(1));
+        int shard = HashSlots.shardOf(call.checkedKeyAddress(1), call.length(1));
         // For INCRBYFLOAT, the sink receives the value after the increment.
         OldValueReplyWriter sink =
                 resultWriter.prepare(call.loop().node().engine().shard(shard));
-        OperationOutcome outcome = kv.incrementFloat(call.nameAt(1), call.argument(2), sink);
+        OperationOutcome outcome = kv.incrementFloat(call.checkedName(1), call.argument(2), sink);
         if (!call.replyIfRejected(outcome)) {
             sink.finish();
         }

@@ -38,7 +38,7 @@ final class RespStringWriteCommands {
     private long deadline;
 
     /** The key version that IFVERSION requires. */
-    private long version;
+    private long expectedVersion;
     /** The argument index of the value of IFEQ; 0 for none. */
     private int expectedValueIndex;
 
@@ -59,13 +59,13 @@ final class RespStringWriteCommands {
         table.add(KvValueDescriptors.GETDEL, this::getAndDelete);
         table.add(KvValueDescriptors.GETEX, this::getAndExpire);
         table.add(KvValueDescriptors.DELIFEQ, this::deleteIfEqual);
-        table.add(KvValueDescriptors.MSETEX, this::setAll);
+        table.add(KvValueDescriptors.MSETEX, this::multiSetWithExpiry);
     }
 
     private void set(RespCommandContext call) {
         parseOptions(call, 3, CommandKind.SET);
         if (expectedValueIndex == 0) {
-            store(call, 2, flags);
+            setAndReply(call, 2, flags);
         } else {
             setIfEqual(call);
         }
@@ -74,10 +74,10 @@ final class RespStringWriteCommands {
     /** The comparison and the write are one transaction. The log has a plain SET, because a replay needs no condition. */
     private void setIfEqual(RespCommandContext call) {
         ShardAccessor accessor = call.access();
-        beginComparison(call);
+        requireReadAndBeginTransaction(call);
         try {
             if (valueEquals(call, expectedValueIndex)) {
-                store(call, 2, flags);
+                setAndReply(call, 2, flags);
             } else if ((flags & RETURN_OLD) == 0 || !RespKeyReader.writeValue(call, 1, call.reply())) {
                 call.reply().nullBulk();
             }
@@ -87,11 +87,11 @@ final class RespStringWriteCommands {
     }
 
     private void deleteIfEqual(RespCommandContext call) {
-        beginComparison(call);
+        requireReadAndBeginTransaction(call);
         try {
             if (!valueEquals(call, 2)) {
                 call.reply().integer(0);
-            } else if (!call.replyIfRejected(kv.delete(call.nameAt(1), 0, 0, ShardAccessor.noSink()))) {
+            } else if (!call.replyIfRejected(kv.delete(call.checkedName(1), 0, 0, ShardAccessor.noSink()))) {
                 call.reply().integer(1);
             }
         } finally {
@@ -100,20 +100,20 @@ final class RespStringWriteCommands {
     }
 
     /** Locks the key's shard. A comparison reveals the value, so it needs read permission. */
-    private static void beginComparison(RespCommandContext call) {
-        NativeRange key = call.nameAt(1);
-        call.require(PermissionDomain.KV, Permission.READ, 1);
-        call.access().ensureServing();
+    private static void requireReadAndBeginTransaction(RespCommandContext call) {
+        NativeRange key = call.checkedName(1);
+        call.requirePermission(PermissionDomain.KV, Permission.READ, 1);
+        call.access().requireCanLogWrite();
         call.access().begin(1L << HashSlots.shardOf(key.address(), key.length()));
     }
 
-    private static boolean valueEquals(RespCommandContext call, int argument) {
-        long entry = call.access().findLocked(call.key(1), call.length(1), ValueType.STRING);
-        return entry != 0 && KeyValueEntry.hasValue(entry, call.address(argument), call.length(argument));
+    private static boolean valueEquals(RespCommandContext call, int argumentIndex) {
+        long entry = call.access().findLocked(call.checkedKeyAddress(1), call.length(1), ValueType.STRING);
+        return entry != 0 && KeyValueEntry.valueEquals(entry, call.address(argumentIndex), call.length(argumentIndex));
     }
 
     /** MSETEX numkeys key value [key value ...] [options]. */
-    private void setAll(RespCommandContext call) {
+    private void multiSetWithExpiry(RespCommandContext call) {
         long keyCount = call.integerOr(1, 0);
         if (keyCount < 1 || keyCount > Integer.MAX_VALUE) {
             throw RespCommandContext.error("invalid numkeys value or out of range");
@@ -125,14 +125,14 @@ final class RespStringWriteCommands {
         parseOptions(call, end, CommandKind.MSETEX);
         kv.beginSetAll();
         for (int i = 2; i < end; i += 2) {
-            kv.addToSetAll(call.nameAt(i), call.argument(i + 1), flags & OperationFlags.KEEP_DEADLINE, deadline);
+            kv.addToSetAll(call.checkedName(i), call.argument(i + 1), flags & OperationFlags.KEEP_DEADLINE, deadline);
         }
         call.reply().integer(kv.setAll(flags & PRESENCE_FLAGS));
     }
 
     private void setIfAbsent(RespCommandContext call) {
         OperationOutcome outcome =
-                kv.set(call.nameAt(1), call.argument(2), OperationFlags.IF_ABSENT, 0, 0, ShardAccessor.noSink());
+                kv.set(call.checkedName(1), call.argument(2), OperationFlags.IF_ABSENT, 0, 0, ShardAccessor.noSink());
         if (!call.replyIfRejected(outcome)) {
             call.reply().integer(outcome.applied());
         }
@@ -141,23 +141,23 @@ final class RespStringWriteCommands {
     private void setWithTtl(RespCommandContext call, ExpiryOption unit) {
         resetOptions();
         deadline = unit.deadline(call, 2);
-        store(call, 3, 0);
+        setAndReply(call, 3, 0);
     }
 
     private void getAndSet(RespCommandContext call) {
         resetOptions();
-        store(call, 2, RETURN_OLD);
+        setAndReply(call, 2, RETURN_OLD);
     }
 
     /**
-     * Sets the key to the argument at {@code valueIndex}, using the parsed {@link #deadline} and {@link #version}, and
+     * Sets the key to the argument at {@code valueIndex}, using the parsed {@link #deadline} and {@link #expectedVersion}, and
      * replies.
      */
-    private void store(RespCommandContext call, int valueIndex, int storeFlags) {
+    private void setAndReply(RespCommandContext call, int valueIndex, int storeFlags) {
         boolean returnOld = (storeFlags & RETURN_OLD) != 0;
-        NativeRange key = call.nameAt(1);
+        NativeRange key = call.checkedName(1);
         if (returnOld) {
-            call.require(PermissionDomain.KV, Permission.READ, 1);
+            call.requirePermission(PermissionDomain.KV, Permission.READ, 1);
             call.access().markReadsOldValue();
         }
         OperationOutcome outcome;
@@ -167,7 +167,7 @@ final class RespStringWriteCommands {
                     call.argument(valueIndex),
                     storeFlags,
                     deadline,
-                    version,
+                    expectedVersion,
                     returnOld ? prepareOldValueWriter(call) : ShardAccessor.noSink());
         } catch (SynapException e) {
             oldValueWriter.discard();
@@ -190,7 +190,7 @@ final class RespStringWriteCommands {
 
     private OldValueReplyWriter prepareOldValueWriter(RespCommandContext call) {
         checkOldValueFitsReply(call);
-        return oldValueWriter.prepare(shard(call));
+        return oldValueWriter.prepare(shardOfKey(call));
     }
 
     /**
@@ -200,7 +200,7 @@ final class RespStringWriteCommands {
     private static void checkOldValueFitsReply(RespCommandContext call) {
         if (!call.hasConnection()
                 && !call.loop().atomicExecutor().isCapturing()
-                && call.access().isPresent(call.key(1), call.length(1))
+                && call.access().isPresent(call.checkedKeyAddress(1), call.length(1))
                 && RespKeyReader.writeValue(call, 1, call.reply())) {
             call.reserveReply();
             call.reply().rewind();
@@ -208,7 +208,7 @@ final class RespStringWriteCommands {
     }
 
     private void getAndDelete(RespCommandContext call) {
-        NativeRange key = call.nameAt(1);
+        NativeRange key = call.checkedName(1);
         call.access().markReadsOldValue();
         try {
             OperationOutcome outcome = kv.delete(key, RETURN_OLD, 0, prepareOldValueWriter(call));
@@ -228,14 +228,14 @@ final class RespStringWriteCommands {
 
     private void getAndExpire(RespCommandContext call) {
         parseOptions(call, 2, CommandKind.GETEX);
-        NativeRange key = call.nameAt(1);
+        NativeRange key = call.checkedName(1);
         RespReplyEncoder reply = call.reply();
         boolean found;
         if (expiry == null && !persist) {
             found = RespKeyReader.writeValue(call, 1, call.reply());
         } else {
             checkOldValueFitsReply(call);
-            Shard shard = shard(call);
+            Shard shard = shardOfKey(call);
             found = kv.readAndExpire(key, deadline, entry -> reply.value(entry, shard));
         }
         if (!found) {
@@ -244,14 +244,14 @@ final class RespStringWriteCommands {
         }
     }
 
-    private static Shard shard(RespCommandContext call) {
-        return call.loop().node().engine().shard(HashSlots.shardOf(call.key(1), call.length(1)));
+    private static Shard shardOfKey(RespCommandContext call) {
+        return call.loop().node().engine().shard(HashSlots.shardOf(call.checkedKeyAddress(1), call.length(1)));
     }
 
     private void resetOptions() {
         flags = 0;
         deadline = 0;
-        version = 0;
+        expectedVersion = 0;
         expectedValueIndex = 0;
         persist = false;
         expiry = null;
@@ -279,7 +279,7 @@ final class RespStringWriteCommands {
                 expectedValueIndex = ++i;
             } else if (command == CommandKind.SET && call.is(i, "IFVERSION") && hasNextArgument) {
                 flags |= OperationFlags.IF_VERSION;
-                version = call.integer(++i);
+                expectedVersion = call.integer(++i);
             } else if (!isSet && call.is(i, "PERSIST") && expiry == null) {
                 persist = true;
             } else if (hasNextArgument
@@ -298,8 +298,8 @@ final class RespStringWriteCommands {
         }
     }
 
-    private void addExclusiveFlag(int flag, int excluded) {
-        if ((flags & excluded) != 0 || expectedValueIndex != 0) {
+    private void addExclusiveFlag(int flag, int conflictingFlag) {
+        if ((flags & conflictingFlag) != 0 || expectedValueIndex != 0) {
             throw RespCommandContext.syntaxError();
         }
         flags |= flag;
@@ -309,16 +309,16 @@ final class RespStringWriteCommands {
         return !persist && (flags & OperationFlags.KEEP_DEADLINE) == 0;
     }
 
-    private static @Nullable ExpiryOption parseExpiryOption(RespCommandContext call, int argument) {
-        if (call.is(argument, "EX")) {
+    private static @Nullable ExpiryOption parseExpiryOption(RespCommandContext call, int argumentIndex) {
+        if (call.is(argumentIndex, "EX")) {
             return ExpiryOption.EX;
         }
-        if (call.is(argument, "PX")) {
+        if (call.is(argumentIndex, "PX")) {
             return ExpiryOption.PX;
         }
-        if (call.is(argument, "EXAT")) {
+        if (call.is(argumentIndex, "EXAT")) {
             return ExpiryOption.EXAT;
         }
-        return call.is(argument, "PXAT") ? ExpiryOption.PXAT : null;
+        return call.is(argumentIndex, "PXAT") ? ExpiryOption.PXAT : null;
     }
 }

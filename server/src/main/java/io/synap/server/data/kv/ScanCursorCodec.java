@@ -50,6 +50,6 @@ final class ScanCursorCodec {
     }
 
     private static long migrationCount(ShardAccessor accessor, long position) {
-        return accessor.shard(shardOf(position)).placement().moves();
+        return accessor.shard(shardOf(position)).placement().epoch();
     }
 }

@@ -87,7 +87,7 @@ final class SingleKeyRestHandlers {
     private void expire(CommandCall call) {
         adapter.readKey(call);
         JsonObjectReader fields = call.payload();
-        long deadline = TtlArgumentParser.read(TtlArgumentParser.requireDeadline(fields), adapter.now());
+        long deadline = TtlArgumentParser.read(TtlArgumentParser.requireDeadline(fields), adapter.wallClockMillis());
         writeApplied(call, adapter.expire(deadline, conditions(fields)));
     }
 
@@ -135,7 +135,7 @@ final class SingleKeyRestHandlers {
     private void replyWithExpiry(CommandCall call) {
         adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
-        if (!replies.writeDeadline(out)) {
+        if (!replies.writeExpiryFields(out)) {
             throw KvReplyWriter.notFound();
         }
         out.endObject();
@@ -148,6 +148,6 @@ final class SingleKeyRestHandlers {
 
     private void type(CommandCall call) {
         adapter.readKey(call);
-        call.out().beginObject().name("type").text(replies.type()).endObject();
+        call.out().beginObject().name("type").text(replies.readTypeName()).endObject();
     }
 }

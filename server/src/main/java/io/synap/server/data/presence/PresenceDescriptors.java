@@ -32,7 +32,7 @@ public final class PresenceDescriptors {
             MEMBER,
             optional(INFO),
             integer("connections", "The number of its connections; 0 during its grace time."),
-            integer("since", "When it joined.").canonically("joined_ms"));
+            integer("since", "When it joined.").withCanonicalName("joined_ms"));
     private static final FieldSchema PRESENCE_PAGE = type("PresencePage", CommonCommandFields.PAGE, ROOM);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.PRESENCE);
@@ -42,7 +42,7 @@ public final class PresenceDescriptors {
             .returns(
                     array("data", PRESENT_MEMBER, "The members."),
                     field("metadata", PRESENCE_PAGE, "The position of this page."))
-            .at(get("/api/v1/presence/{room}"));
+            .route(get("/api/v1/presence/{room}"));
     static final CommandSpec PRESENCE_JOIN = ofRoom("join", "Joins a room until the subscription ends.")
             .with(CommandTrait.ON_MEMBER)
             .takes(optional(MEMBER, INFO, WATCH, CommonCommandFields.SUBSCRIPTION, CommonCommandFields.CREDIT))
@@ -58,8 +58,8 @@ public final class PresenceDescriptors {
     private PresenceDescriptors() {}
 
     private static CommandSpec ofRoom(String verb, String summary) {
-        return ALL.other(Permission.READ, "presence." + verb, summary)
-                .of(ResourceKind.ROOM, ROOM)
+        return ALL.declare(Permission.READ, "presence." + verb, summary)
+                .onResource(ResourceKind.ROOM, ROOM)
                 .flagged(LOADING);
     }
 }

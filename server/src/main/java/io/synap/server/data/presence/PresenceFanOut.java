@@ -40,7 +40,7 @@ final class PresenceFanOut {
     PresenceFanOut(PresenceService presence, Bytes name, Executor loop) {
         this.presence = presence;
         this.name = name;
-        this.displayName = BinaryNameEscaper.of(name);
+        this.displayName = BinaryNameEscaper.escape(name);
         this.loop = loop;
         this.watch = presence.watch(name, this::enqueue);
     }
@@ -125,6 +125,6 @@ final class PresenceFanOut {
     }
 
     SubscriptionEvent missedEvent() {
-        return new PresenceEvent.Missed(displayName, presence.count(name));
+        return new PresenceEvent.Missed(displayName, presence.memberCount(name));
     }
 }

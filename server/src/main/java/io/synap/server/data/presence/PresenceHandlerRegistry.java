@@ -43,7 +43,7 @@ public final class PresenceHandlerRegistry {
     private void list(CommandCall call) {
         call.name(0, room, PresenceDescriptors.ROOM.name());
         PresenceJoinRequest.ensurePresenceEnabled(call.authorizer().authorizeRead(call, room));
-        accessor.ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
+        accessor.requireShardsServed(1L << HashSlots.shardOf(room.address(), room.length()));
         Bytes name = Bytes.of(room.toArray());
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.limit(arguments, limits);
@@ -56,7 +56,10 @@ public final class PresenceHandlerRegistry {
                 .name("cursor")
                 .any(cursor)
                 .name("room")
-                .text(BinaryNameEscaper.of(name));
-        out.name("total").number(fanOuts.presence().count(name)).endObject().endObject();
+                .text(BinaryNameEscaper.escape(name));
+        out.name("total")
+                .number(fanOuts.presence().memberCount(name))
+                .endObject()
+                .endObject();
     }
 }

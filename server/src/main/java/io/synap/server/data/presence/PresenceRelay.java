@@ -44,9 +44,9 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     static final byte REFUSED = 4;
 
     /** The ID that marks an interest as a watch instead of a join. */
-    static final long WATCH = 0;
+    static final long WATCH_ID = 0;
 
-    /** A join to a room, or the {@link #WATCH} of it. */
+    /** A join to a room, or the {@link #WATCH_ID} of it. */
     record Interest(Bytes room, long id) {}
 
     /** A subscription on this node: a connection of a member, or an observer. Guarded by the relay. */
@@ -102,7 +102,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
 
         @Override
         public void close() {
-            leave(this);
+            unregister(this);
         }
     }
 
@@ -132,11 +132,11 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     private PresenceRelay(PresenceService presence, DataNode node) {
         super(node, MemberLink.Kind.PRESENCE);
         this.presence = presence;
-        this.links = Objects.requireNonNull(node.leadership()).links();
+        this.links = Objects.requireNonNull(node.leaderTracker()).links();
     }
 
     /** Must be called before the first join, and before the node joins its cluster. */
-    public static void connect(PresenceService presence, DataNode node) {
+    public static void install(PresenceService presence, DataNode node) {
         PresenceRelay relay = new PresenceRelay(presence, node);
         presence.setRelay(relay);
         relay.start();
@@ -144,13 +144,13 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     }
 
     /** Whether this follower's mirrors may be out of date, so that it must not expire members. */
-    boolean isStale() {
+    boolean mayHaveStaleMirrors() {
         return isFollowing() && (links.toLeader() == null || !initialSyncDone);
     }
 
     /** Mirrors a room for as long as a local watch lasts. */
     PresenceService.Registration watch(Bytes room, PresenceService.Registration local) {
-        Interest interest = new Interest(room, WATCH);
+        Interest interest = new Interest(room, WATCH_ID);
         // The superclass counts the references to each interest, and reports changes to the leader.
         add(interest, 1);
         return PresenceService.closingOnce(() -> {
@@ -159,8 +159,8 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         });
     }
 
-    synchronized PresenceService.Registration observe(Bytes room) {
-        checkMirror(room);
+    synchronized PresenceService.Registration registerObserver(Bytes room) {
+        throwIfMirrorRefused(room);
         return addRegistration(room, null);
     }
 
@@ -169,21 +169,21 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         PresenceService.Registration authoritativeJoin = null;
         if (isFollowing()) {
             presence.checkRoomLimit(room);
-            checkMirror(room);
+            throwIfMirrorRefused(room);
         } else {
-            authoritativeJoin = presence.apply(room, member, /* isRejoin= */ false);
+            authoritativeJoin = presence.applyJoin(room, member, /* isRejoin= */ false);
         }
         LocalRegistration join = addRegistration(room, member);
         join.authoritativeJoin = authoritativeJoin;
         join.accepted = authoritativeJoin != null;
         joins.put(join.id, join);
-        add(new Interest(room, WATCH), 1);
+        add(new Interest(room, WATCH_ID), 1);
         add(new Interest(room, join.id), 1);
         return join;
     }
 
     /** Throws the stored error if the room's mirror was refused. */
-    private void checkMirror(Bytes room) {
+    private void throwIfMirrorRefused(Bytes room) {
         SynapException refusal = refusedRooms.get(room);
         if (refusal != null) {
             throw refusal;
@@ -196,19 +196,19 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         return registration;
     }
 
-    private synchronized void leave(LocalRegistration registration) {
+    private synchronized void unregister(LocalRegistration registration) {
         registrationsByRoom.computeIfPresent(
                 registration.room,
                 (_, registrations) ->
                         registrations.remove(registration) && registrations.isEmpty() ? null : registrations);
         if (joins.remove(registration.id) != null) {
-            release(registration);
+            closeAuthoritativeJoin(registration);
             add(new Interest(registration.room, registration.id), -1);
-            add(new Interest(registration.room, WATCH), -1);
+            add(new Interest(registration.room, WATCH_ID), -1);
         }
     }
 
-    private static void release(LocalRegistration join) {
+    private static void closeAuthoritativeJoin(LocalRegistration join) {
         if (join.authoritativeJoin != null) {
             join.authoritativeJoin.close();
             join.authoritativeJoin = null;
@@ -245,9 +245,9 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         byte type = in.readByte();
         Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(in));
         switch (type) {
-            case PRESENT -> mirror(room, readMember(in), resumedRooms.contains(room), 0);
-            case JOINED -> mirror(room, readMember(in), /* announce= */ true, readCount(in));
-            case LEFT -> presence.removeMirrored(room, readMember(in).id(), readCount(in));
+            case PRESENT -> mirrorMemberOrRefuse(room, readMember(in), resumedRooms.contains(room), 0);
+            case JOINED -> mirrorMemberOrRefuse(room, readMember(in), /* announce= */ true, readLeaderMemberCount(in));
+            case LEFT -> presence.removeMirrored(room, readMember(in).id(), readLeaderMemberCount(in));
             case UNWATCHED -> {
                 resumedRooms.remove(room);
                 refusedRooms.remove(room);
@@ -259,7 +259,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     }
 
     /** Reads the room's member count on the leader; 0 if the leader runs an older version that does not send it. */
-    private static int readCount(DataInputStream in) throws IOException {
+    private static int readLeaderMemberCount(DataInputStream in) throws IOException {
         return in.available() > 0 ? in.readInt() : 0;
     }
 
@@ -267,16 +267,16 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
      * Adds a member to the local mirror, or refuses the mirror if the heap is exhausted.
      *
      * @param announce whether to notify watchers
-     * @param leaderCount the room's member count on the leader; 0 if unknown
+     * @param leaderMemberCount the room's member count on the leader; 0 if unknown
      */
-    private void mirror(Bytes room, PresentMember member, boolean announce, int leaderCount) {
+    private void mirrorMemberOrRefuse(Bytes room, PresentMember member, boolean announce, int leaderMemberCount) {
         if (refusedRooms.containsKey(room)) {
             return;
         }
         if (RetainedHeapLimit.isReserveUsedUp() && !presence.contains(room, member.id())) {
-            onRefused(room, WATCH, RetainedHeapLimit.refusal());
+            onRefused(room, WATCH_ID, RetainedHeapLimit.refusal());
         } else {
-            presence.mirror(room, member, announce, leaderCount);
+            presence.mirrorMember(room, member, announce, leaderMemberCount);
         }
     }
 
@@ -284,7 +284,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         LocalRegistration join = joins.get(id);
         if (join != null) {
             join.refuse(reason);
-        } else if (id == WATCH) {
+        } else if (id == WATCH_ID) {
             refusedRooms.put(room, reason);
             presence.dropMirror(room);
             List.copyOf(registrationsByRoom.getOrDefault(room, Set.of()))
@@ -298,8 +298,8 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         refusedRooms.clear();
         resumedRooms.clear();
         keys().forEach(interest -> resumedRooms.add(interest.room));
-        presence.restartGrace();
-        joins.values().forEach(PresenceRelay::release);
+        presence.startFailoverGracePeriod();
+        joins.values().forEach(PresenceRelay::closeAuthoritativeJoin);
     }
 
     @Override
@@ -310,12 +310,12 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     /** Applies the joins of this node's clients to its own state, which has become authoritative. */
     @Override
     protected synchronized void onElected() {
-        presence.restartGrace();
+        presence.startFailoverGracePeriod();
         refusedRooms.clear();
         for (LocalRegistration join : joins.values()) {
             if (join.authoritativeJoin == null && join.refusal == null) {
                 join.authoritativeJoin =
-                        presence.apply(join.room, Objects.requireNonNull(join.member), /* isRejoin= */ true);
+                        presence.applyJoin(join.room, Objects.requireNonNull(join.member), /* isRejoin= */ true);
             }
         }
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks which members are present in each room. Presence is held only in memory, and is not logged.
  *
  * <p>A member joins with its first connection; each connection has a {@link Registration}. When the last one closes, a
- * grace time starts, so that a client can reconnect without leaving. {@link #sweep} removes the members whose grace
+ * grace time starts, so that a client can reconnect without leaving. {@link #removeExpiredMembers} removes the members whose grace
  * time has ended.
  *
  * <p>Thread-safe. A room is locked through its entry in a concurrent map. Watchers are notified under that lock, so
@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class PresenceService {
-    /** Maximum number of members that one {@link #sweep} removes. */
-    static final int SWEEP_MAX = 2_000;
+    /** Maximum number of members that one {@link #removeExpiredMembers} removes. */
+    static final int EXPIRY_BATCH_MAX = 2_000;
 
     /** The time that other nodes have to register after a failover, if the grace time is shorter. */
     private static final long FAILOVER_GRACE_MILLIS_MIN = 1_000;
@@ -54,7 +54,7 @@ public final class PresenceService {
         /** When the member leaves; meaningless while it has connections. */
         private long leavesAt;
         /** Whether {@link #pendingLeaves} contains the member. */
-        private boolean queued;
+        private boolean isLeaveScheduled;
 
         /** Whether the current leader has reported the member, and will report its leave. */
         private boolean mirrored;
@@ -114,7 +114,7 @@ public final class PresenceService {
         void close();
 
         /**
-         * Checks the leader's decision, which is known after {@link PresenceService#registered}.
+         * Checks the leader's decision, which is known after {@link PresenceService#whenLeaderAcknowledged}.
          *
          * @throws SynapException LIMIT_REACHED if the leader has refused the registration
          */
@@ -146,7 +146,9 @@ public final class PresenceService {
         validate(member, info);
         PresentMember joining = new PresentMember(member, info, 1, clock.millis());
         PresenceRelay currentRelay = relay;
-        return currentRelay == null ? apply(room, joining, /* isRejoin= */ false) : currentRelay.join(room, joining);
+        return currentRelay == null
+                ? applyJoin(room, joining, /* isRejoin= */ false)
+                : currentRelay.join(room, joining);
     }
 
     /**
@@ -155,12 +157,12 @@ public final class PresenceService {
      * @param isRejoin whether a former leader has accepted the join; then no limit applies, and an existing member
      *     keeps its info
      */
-    Registration apply(Bytes room, PresentMember member, boolean isRejoin) {
+    Registration applyJoin(Bytes room, PresentMember member, boolean isRejoin) {
         if (!isRejoin) {
             RetainedHeapLimit.check();
             checkRoomLimit(room);
         }
-        update(room, roomState -> {
+        withRoomLocked(room, roomState -> {
             MemberState existing = roomState.members.get(member.id());
             if (existing == null && !isRejoin && roomState.members.size() >= limits.membersMax()) {
                 throw limitReachedError(
@@ -184,7 +186,7 @@ public final class PresenceService {
     }
 
     /** Changes a room under its lock. */
-    private void update(Bytes room, Consumer<RoomState> change) {
+    private void withRoomLocked(Bytes room, Consumer<RoomState> change) {
         rooms.compute(room, (_, found) -> {
             RoomState roomState = found == null ? new RoomState() : found;
             change.accept(roomState);
@@ -229,8 +231,8 @@ public final class PresenceService {
     }
 
     private void scheduleLeave(Bytes room, MemberState state) {
-        if (!state.queued) {
-            state.queued = true;
+        if (!state.isLeaveScheduled) {
+            state.isLeaveScheduled = true;
             synchronized (pendingLeaves) {
                 pendingLeaves.add(new PendingLeave(room, state, state.leavesAt));
             }
@@ -238,19 +240,19 @@ public final class PresenceService {
     }
 
     /**
-     * Removes members whose grace time has ended, up to {@link #SWEEP_MAX}.
+     * Removes members whose grace time has ended, up to {@link #EXPIRY_BATCH_MAX}.
      *
      * @return the number of removed members
      */
-    public int sweep() {
+    public int removeExpiredMembers() {
         long now = graceClock.getAsLong();
         PresenceRelay currentRelay = relay;
-        if ((currentRelay != null && currentRelay.isStale()) || now < noLeavesBefore) {
+        if ((currentRelay != null && currentRelay.mayHaveStaleMirrors()) || now < noLeavesBefore) {
             return 0;
         }
         int removed = 0;
-        for (int examined = 0; examined < SWEEP_MAX; examined++) {
-            PendingLeave due = nextDue(now);
+        for (int examined = 0; examined < EXPIRY_BATCH_MAX; examined++) {
+            PendingLeave due = pollDueLeave(now);
             if (due == null) {
                 return removed;
             }
@@ -259,7 +261,7 @@ public final class PresenceService {
         return removed;
     }
 
-    private @Nullable PendingLeave nextDue(long now) {
+    private @Nullable PendingLeave pollDueLeave(long now) {
         synchronized (pendingLeaves) {
             PendingLeave head = pendingLeaves.peek();
             return head != null && head.dueMillis <= now ? pendingLeaves.poll() : null;
@@ -271,7 +273,7 @@ public final class PresenceService {
         boolean[] removed = new boolean[1];
         rooms.computeIfPresent(due.room, (name, roomState) -> {
             MemberState state = due.state;
-            state.queued = false;
+            state.isLeaveScheduled = false;
             if (state.connections > 0 || state.mirrored || !state.equals(roomState.members.get(state.member))) {
                 return roomState;
             }
@@ -292,12 +294,12 @@ public final class PresenceService {
     /**
      * Reports a join or leave to the room's watchers.
      *
-     * @param leaderCount the room's member count on the leader, which is higher while the local mirror is
+     * @param leaderMemberCount the room's member count on the leader, which is higher while the local mirror is
      *     incomplete; 0 if unknown
      */
-    private static void notifyWatchers(RoomState roomState, MemberState state, boolean joined, int leaderCount) {
-        PresenceChange change =
-                new PresenceChange(joined, state.toPresentMember(), Math.max(leaderCount, roomState.members.size()));
+    private static void notifyWatchers(RoomState roomState, MemberState state, boolean joined, int leaderMemberCount) {
+        PresenceChange change = new PresenceChange(
+                joined, state.toPresentMember(), Math.max(leaderMemberCount, roomState.members.size()));
         roomState.watchers.forEach(listener -> listener.onChange(change));
     }
 
@@ -308,7 +310,7 @@ public final class PresenceService {
      */
     public Registration watch(Bytes room, PresenceChangeListener listener) {
         checkRoomLimit(room);
-        update(room, roomState -> roomState.watchers.add(listener));
+        withRoomLocked(room, roomState -> roomState.watchers.add(listener));
         PresenceRelay currentRelay = relay;
         return currentRelay == null
                 ? watchRegistration(room, listener)
@@ -316,7 +318,7 @@ public final class PresenceService {
     }
 
     private Registration watchRegistration(Bytes room, PresenceChangeListener listener) {
-        return () -> update(room, roomState -> roomState.watchers.remove(listener));
+        return () -> withRoomLocked(room, roomState -> roomState.watchers.remove(listener));
     }
 
     /**
@@ -325,14 +327,14 @@ public final class PresenceService {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    Registration observe(Bytes room) {
+    Registration registerObserver(Bytes room) {
         PresenceRelay currentRelay = relay;
-        return currentRelay == null ? () -> {} : currentRelay.observe(room);
+        return currentRelay == null ? () -> {} : currentRelay.registerObserver(room);
     }
 
     /** Like {@link #watch}, on the leader and on behalf of a follower, which has already checked the room limit. */
-    Registration watchRemote(Bytes room, PresenceChangeListener listener) {
-        update(room, roomState -> roomState.watchers.add(listener));
+    Registration watchForFollower(Bytes room, PresenceChangeListener listener) {
+        withRoomLocked(room, roomState -> roomState.watchers.add(listener));
         return watchRegistration(room, listener);
     }
 
@@ -345,14 +347,14 @@ public final class PresenceService {
      * nothing to wait for.
      */
     @Nullable
-    CompletionStage<Void> registered() {
+    CompletionStage<Void> whenLeaderAcknowledged() {
         PresenceRelay currentRelay = relay;
         return currentRelay == null ? null : currentRelay.registered();
     }
 
     boolean contains(Bytes room, String member) {
         boolean[] found = new boolean[1];
-        update(room, roomState -> found[0] = roomState.members.containsKey(member));
+        withRoomLocked(room, roomState -> found[0] = roomState.members.containsKey(member));
         return found[0];
     }
 
@@ -360,31 +362,31 @@ public final class PresenceService {
      * Mirrors a member that the leader has reported. Watchers are notified only if {@code announce} is set and the
      * member has changed.
      */
-    void mirror(Bytes room, PresentMember member, boolean announce, int leaderCount) {
-        update(room, roomState -> {
+    void mirrorMember(Bytes room, PresentMember member, boolean announce, int leaderMemberCount) {
+        withRoomLocked(room, roomState -> {
             MemberState existing = roomState.members.get(member.id());
             MemberState state = existing == null ? addMember(roomState, member) : existing;
             boolean changed = existing == null || !state.info.equals(member.info());
             state.info = member.info();
             state.mirrored = true;
             if (changed && announce) {
-                notifyWatchers(roomState, state, /* joined= */ true, leaderCount);
+                notifyWatchers(roomState, state, /* joined= */ true, leaderMemberCount);
             }
         });
     }
 
-    void removeMirrored(Bytes room, String member, int leaderCount) {
-        update(room, roomState -> {
+    void removeMirrored(Bytes room, String member, int leaderMemberCount) {
+        withRoomLocked(room, roomState -> {
             MemberState state = roomState.members.remove(member);
             if (state != null) {
                 var _ = totalMembers.decrementAndGet();
-                notifyWatchers(roomState, state, /* joined= */ false, leaderCount);
+                notifyWatchers(roomState, state, /* joined= */ false, leaderMemberCount);
             }
         });
     }
 
     void dropMirror(Bytes room) {
-        update(room, roomState -> {
+        withRoomLocked(room, roomState -> {
             var _ = totalMembers.addAndGet(-roomState.members.size());
             roomState.members.clear();
         });
@@ -394,13 +396,13 @@ public final class PresenceService {
      * Restarts the grace time after a failover. No member leaves during it; afterwards, the mirrored members that were
      * not confirmed leave.
      */
-    void restartGrace() {
+    void startFailoverGracePeriod() {
         long now = graceClock.getAsLong();
         if (totalMembers.get() > 0) {
             noLeavesBefore = now + Math.max(FAILOVER_GRACE_MILLIS_MIN, limits.graceMillis());
         }
         for (Bytes room : rooms.keySet()) {
-            update(
+            withRoomLocked(
                     room,
                     roomState -> roomState.members.values().forEach(state -> {
                         state.mirrored = false;
@@ -442,7 +444,7 @@ public final class PresenceService {
     }
 
     /** The number of members of a room. */
-    public int count(Bytes room) {
+    public int memberCount(Bytes room) {
         int[] count = new int[1];
         rooms.computeIfPresent(room, (name, roomState) -> {
             count[0] = roomState.members.size();

@@ -44,7 +44,7 @@ public final class PresenceSubscription {
         boolean joined = false;
         try {
             PresenceService.Registration registration = joinRequest.member().isEmpty()
-                    ? presence.observe(room)
+                    ? presence.registerObserver(room)
                     : presence.join(room, joinRequest.member(), joinRequest.info());
             joined = true;
             PresenceSubscription opened = new PresenceSubscription(presence, sender, registration);
@@ -60,7 +60,7 @@ public final class PresenceSubscription {
 
     /** Completes when the leader has accepted the subscription; null if there is nothing to wait for. */
     public @Nullable CompletionStage<Void> registered() {
-        CompletionStage<Void> registered = presence.registered();
+        CompletionStage<Void> registered = presence.whenLeaderAcknowledged();
         if (registered != null) {
             return registered.thenRun(registration::confirm);
         }

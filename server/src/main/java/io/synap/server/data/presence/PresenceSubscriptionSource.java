@@ -36,7 +36,7 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
         call.name(0, room, PresenceDescriptors.ROOM.name());
         NamespaceAuthorizer.NamespacePolicy policy = call.authorizer().authorizeRead(call, room);
         int shard = HashSlots.shardOf(room.address(), room.length());
-        accessor.ensureServed(1L << shard);
+        accessor.requireShardsServed(1L << shard);
         Bytes name = Bytes.of(room.toArray());
         PresenceJoinRequest joinRequest = PresenceJoinRequest.of(call.payload()).authorize(call, room, policy);
         PresenceSubscription presence = PresenceSubscription.open(
@@ -77,9 +77,9 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
 
         @Override
         public void describe(ResultEncoder out) {
-            out.name("room").text(BinaryNameEscaper.of(name));
+            out.name("room").text(BinaryNameEscaper.escape(name));
             out.name("member").text(member);
-            out.name("members").number(fanOuts.presence().count(name));
+            out.name("members").number(fanOuts.presence().memberCount(name));
         }
 
         @Override

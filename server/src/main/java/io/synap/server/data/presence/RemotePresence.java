@@ -42,7 +42,7 @@ final class RemotePresence implements InterestReceiver.Interests {
         PresenceRelay.Interest interest = new PresenceRelay.Interest(room, key.readLong());
         if (subscribers == 0) {
             end(interest);
-        } else if (interest.id() == PresenceRelay.WATCH) {
+        } else if (interest.id() == PresenceRelay.WATCH_ID) {
             watch(interest);
         } else {
             join(interest, PresenceRelay.readMember(key), key.readBoolean());
@@ -58,7 +58,7 @@ final class RemotePresence implements InterestReceiver.Interests {
             return;
         }
         Bytes room = interest.room();
-        registrations.put(interest, presence.watchRemote(room, change -> sendChange(room, change)));
+        registrations.put(interest, presence.watchForFollower(room, change -> sendChange(room, change)));
         listedRoom = room;
         lastListedMember = null;
     }
@@ -69,7 +69,7 @@ final class RemotePresence implements InterestReceiver.Interests {
             return;
         }
         try {
-            registrations.put(interest, presence.apply(interest.room(), member, isRejoin));
+            registrations.put(interest, presence.applyJoin(interest.room(), member, isRejoin));
         } catch (SynapException e) {
             refuse(interest, e);
         }
@@ -106,7 +106,7 @@ final class RemotePresence implements InterestReceiver.Interests {
         if (registration != null) {
             registration.close();
         }
-        if (interest.id() == PresenceRelay.WATCH) {
+        if (interest.id() == PresenceRelay.WATCH_ID) {
             send(PresenceRelay.UNWATCHED, interest.room(), _ -> {});
         }
     }

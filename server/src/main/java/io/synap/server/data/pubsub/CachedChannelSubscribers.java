@@ -70,6 +70,6 @@ final class CachedChannelSubscribers {
     }
 
     boolean isFor(long name, int length, int nameHash, boolean isShardChannel) {
-        return hash == nameHash && sharded == isShardChannel && RawMemory.same(name, length, channel);
+        return hash == nameHash && sharded == isShardChannel && RawMemory.contentEquals(name, length, channel);
     }
 }

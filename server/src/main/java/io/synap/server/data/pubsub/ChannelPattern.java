@@ -127,7 +127,7 @@ public final class ChannelPattern {
 
     /** The pattern for logs and lists. */
     public String text() {
-        return BinaryNameEscaper.of(bytes());
+        return BinaryNameEscaper.escape(bytes());
     }
 
     /** The bytes, each as a character. */

@@ -47,7 +47,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     /** The sequence number of the first buffered message. All earlier messages were sent or dropped. */
     private long headSequence;
     /** The number of unreported dropped messages, which precede the message at {@link #gapSequence}. */
-    private long dropped;
+    private long unreportedDrops;
 
     private long gapSequence;
 
@@ -59,15 +59,15 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     private long lastMessageId;
     /** Whether {@link #resume} has been called. No message is sent before that. */
-    private boolean resumed;
+    private boolean deliveryStarted;
 
     private boolean closed;
 
     /** Whether the leader has refused the subscription. The client gets the error after the subscribe confirmation. */
-    private boolean refused;
+    private boolean refusedByLeader;
 
     /** Whether messages are buffered. A queue group then prefers its other subscribers. */
-    private volatile boolean full;
+    private volatile boolean isBacklogged;
 
     ChannelSubscription(
             ChannelSubscriptionSource source, Options options, SubscriptionSink sink, ClientIdentity client) {
@@ -145,7 +145,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     @Override
     public boolean isFull() {
-        return full;
+        return isBacklogged;
     }
 
     @Override
@@ -155,15 +155,15 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
             return;
         }
         lastMessageId = message.id();
-        if (resumed && buffer.isEmpty() && sink.capacity() > 0) {
+        if (deliveryStarted && buffer.isEmpty() && sink.capacity() > 0) {
             sendGapIfDue();
             sink.send(source.event(message, options.compatibleApi));
         } else {
-            enqueue(message);
+            bufferAndEnforceLimits(message);
         }
     }
 
-    private void enqueue(PubSubMessage message) {
+    private void bufferAndEnforceLimits(PubSubMessage message) {
         buffer.add(message);
         updateBacklogState(true);
         addBufferedBytes(message.size());
@@ -179,22 +179,22 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
             if (buffer.isEmpty()) {
                 return;
             }
-            if (dropped == 0) {
+            if (unreportedDrops == 0) {
                 source.pubSub().countSlowConsumer();
             }
             dequeue();
             source.pubSub().countDropped(MessageDropReason.SUBSCRIBER_BUFFER, 1);
-            dropped++;
+            unreportedDrops++;
             gapSequence = headSequence;
         }
     }
 
-    /** Updates {@link #full}. In a queue group it also reports a change, which affects the choice of receivers. */
+    /** Updates {@link #isBacklogged}. In a queue group it also reports a change, which affects the choice of receivers. */
     private void updateBacklogState(boolean hasBacklog) {
-        if (full != hasBacklog && !options.group.isEmpty()) {
-            topics.values().forEach(subscription -> source.pubSub().reportFull(subscription, hasBacklog));
+        if (isBacklogged != hasBacklog && !options.group.isEmpty()) {
+            topics.values().forEach(subscription -> source.pubSub().reportBacklogToLeader(subscription, hasBacklog));
         }
-        full = hasBacklog;
+        isBacklogged = hasBacklog;
     }
 
     private void addBufferedBytes(long bytes) {
@@ -225,12 +225,12 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
             endAsSlowConsumer("messages were dropped before delivery");
             return;
         }
-        if (dropped == 0) {
+        if (unreportedDrops == 0) {
             gapSequence = headSequence + buffer.size();
         }
         // The real number of dropped messages is unknown, so count one.
-        dropped++;
-        if (resumed && buffer.isEmpty()) {
+        unreportedDrops++;
+        if (deliveryStarted && buffer.isEmpty()) {
             sendGapIfDue();
             flush();
         }
@@ -238,7 +238,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     @Override
     public void onInterrupted(boolean byFailover) {
-        if (resumed && !closed) {
+        if (deliveryStarted && !closed) {
             interruptionSequence = headSequence + buffer.size();
             if (buffer.isEmpty()) {
                 sendGapIfDue();
@@ -251,8 +251,8 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     public void onRefusedByLeader() {
         if (!closed) {
             close();
-            refused = true;
-            if (resumed) {
+            refusedByLeader = true;
+            if (deliveryStarted) {
                 resume();
             }
         }
@@ -260,14 +260,14 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     @Override
     public @Nullable CompletionStage<Void> ready() {
-        return source.pubSub().acceptedByLeader();
+        return source.pubSub().whenAcceptedByLeader();
     }
 
     /** Sends a gap event if dropped messages or an interruption precede the next message. */
     private void sendGapIfDue() {
-        if (dropped > 0 && gapSequence <= headSequence) {
-            sink.send(new DroppedMessagesEvent(dropped, /* unknown= */ false));
-            dropped = 0;
+        if (unreportedDrops > 0 && gapSequence <= headSequence) {
+            sink.send(new DroppedMessagesEvent(unreportedDrops, /* unknown= */ false));
+            unreportedDrops = 0;
         }
         if (interruptionSequence >= 0 && interruptionSequence <= headSequence) {
             interruptionSequence = -1;
@@ -285,13 +285,13 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     /** Starts delivery after the subscribe confirmation, or continues it when the client has capacity again. */
     @Override
     public void resume() {
-        resumed = true;
-        if (refused) {
+        deliveryStarted = true;
+        if (refusedByLeader) {
             sink.end(RetainedHeapLimit.refusal());
             return;
         }
         updateBacklogState(!buffer.isEmpty());
-        if (closed || (buffer.isEmpty() && dropped == 0)) {
+        if (closed || (buffer.isEmpty() && unreportedDrops == 0)) {
             return;
         }
         while (!closed && !buffer.isEmpty() && sink.capacity() > 0) {

@@ -113,7 +113,7 @@ final class ChannelSubscriptionSource {
             throw JsonObjectReader.invalid("'group' must have at most " + NAME_CHARS_MAX + " characters");
         }
         long buffer = arguments.integer(PubSubDescriptors.BUFFER, limits.messagesMax());
-        if (!PubSubDescriptors.BUFFER.allows(buffer) || buffer > limits.messagesMax()) {
+        if (!PubSubDescriptors.BUFFER.isInRange(buffer) || buffer > limits.messagesMax()) {
             throw JsonObjectReader.invalid(
                     "'buffer' must be from 1 to " + limits.messagesMax() + " (pubsub.buffer_messages_max)");
         }

@@ -95,7 +95,7 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
                 PubSubRelay.sendRefused(link, interest);
             }
         } else if (interest.group().isEmpty()) {
-            pubSub.resize(existing.getFirst(), subscribers);
+            pubSub.setProxySubscriberCount(existing.getFirst(), subscribers);
         }
     }
 
@@ -131,7 +131,7 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
     @Override
     public void flush() {
         if (pending != null) {
-            PubSubRelay.send(link, pending, sharded, pendingQueueGroups);
+            PubSubRelay.sendMessage(link, pending, sharded, pendingQueueGroups);
             pending = null;
             pendingQueueGroups.clear();
         }

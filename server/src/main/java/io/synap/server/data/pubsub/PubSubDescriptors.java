@@ -77,46 +77,46 @@ public final class PubSubDescriptors {
 
     // These routes have handlers of their own.
     static final CommandRoute CHANNELS_ROUTE = CommandRoute.get("/api/v1/channels")
-            .about("List channels with their subscription counts, excluding pattern subscriptions.")
+            .withSummary("List channels with their subscription counts, excluding pattern subscriptions.")
             .query(optional(MATCH), CommonCommandFields.PAGING)
             .returns(pageOf(CHANNEL_INFO, "The channels."));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.PUBSUB);
 
-    static final CommandSpec PUBLISH = ALL.other(
+    static final CommandSpec PUBLISH = ALL.declare(
                     Permission.WRITE, "pubsub.publish", "Publishes a message to the subscribers of a channel.")
             .takes(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA))
             .returns(
                     string("message_id", "The id of the message."),
                     optional(TOPIC),
                     integer("subscribers_matched", "The number of subscriptions that receive the message."))
-            .of(ResourceKind.CHANNEL, TOPIC)
+            .onResource(ResourceKind.CHANNEL, TOPIC)
             .redis("PUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST)
             .pathVariables(CHANNEL)
-            .at(CommandRoute.post("/api/v1/channels/{channel}/messages")
-                    .about("Publish a message to the current subscribers of a channel.")
+            .route(CommandRoute.post("/api/v1/channels/{channel}/messages")
+                    .withSummary("Publish a message to the current subscribers of a channel.")
                     .requestBody(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
-            .at(CommandRoute.post("/pubsub/{topic}/publish").compatible());
-    static final CommandSpec SUBSCRIBE = ALL.other(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
+            .route(CommandRoute.post("/pubsub/{topic}/publish").compatible());
+    static final CommandSpec SUBSCRIBE = ALL.declare(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
             .with(CommandTrait.ON_MEMBER)
             .redis("SUBSCRIBE", -2, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .returns(SUBSCRIBER_RESULT)
-            .at(CommandRoute.post("/pubsub/subscribe")
+            .route(CommandRoute.post("/pubsub/subscribe")
                     .compatible()
-                    .about("Register a subscriber, which receives nothing without a connection.")
+                    .withSummary("Register a subscriber, which receives nothing without a connection.")
                     .requestBody(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
-    static final CommandSpec UNSUBSCRIBE = ALL.other(
+    static final CommandSpec UNSUBSCRIBE = ALL.declare(
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
             .with(CommandTrait.ON_MEMBER)
             .redis("UNSUBSCRIBE", -1, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .returns(SUBSCRIBER_RESULT)
-            .at(CommandRoute.post("/pubsub/unsubscribe")
+            .route(CommandRoute.post("/pubsub/unsubscribe")
                     .compatible()
-                    .about("End a registered subscriber's topics, or all of them.")
+                    .withSummary("End a registered subscriber's topics, or all of them.")
                     .requestBody(optional(SUBSCRIBER_ID, TOPICS)));
     static final CommandSpec PSUBSCRIBE = subscription("PSUBSCRIBE", -2, "Subscribes to patterns of channels.");
     static final CommandSpec PUNSUBSCRIBE = subscription("PUNSUBSCRIBE", -1, "Ends subscriptions to patterns.");
-    static final CommandSpec SPUBLISH = ALL.other(
+    static final CommandSpec SPUBLISH = ALL.declare(
                     Permission.WRITE, "pubsub.spublish", "Publishes a message to a shard channel.")
             .redisOnly("SPUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST);
 
@@ -127,25 +127,26 @@ public final class PubSubDescriptors {
 
     static final CommandSpec SSUBSCRIBE = subscription("SSUBSCRIBE", -2, "Subscribes to shard channels.");
     static final CommandSpec SUNSUBSCRIBE = subscription("SUNSUBSCRIBE", -1, "Ends subscriptions to shard channels.");
-    static final CommandSpec PUBSUB = ALL.other(
+    static final CommandSpec PUBSUB = ALL.declare(
                     Permission.READ, "pubsub.pubsub", "Reports on channels and subscriptions.")
             .redisOnly("PUBSUB", -2, KeySpec.NONE);
-    static final CommandSpec TOPICS_COMMAND = ALL.other(
+    static final CommandSpec TOPICS_COMMAND = ALL.declare(
                     Permission.READ, "pubsub.topics", "Lists the channels that have subscribers.")
             .takes(optional(MATCH, CommonCommandFields.LIMIT))
             .returns(TOPICS, CommonCommandFields.COUNT)
-            .at(CHANNELS_ROUTE)
-            .at(CommandRoute.get("/pubsub/topics").compatible());
-    static final CommandSpec INFO = ALL.other(
+            .route(CHANNELS_ROUTE)
+            .route(CommandRoute.get("/pubsub/topics").compatible());
+    static final CommandSpec INFO = ALL.declare(
                     Permission.READ, "pubsub.info", "Returns the number of subscribers of a channel.")
             .returns(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."))
-            .of(ResourceKind.CHANNEL, TOPIC)
+            .onResource(ResourceKind.CHANNEL, TOPIC)
             .pathVariables(CHANNEL)
-            .at(CommandRoute.get("/api/v1/channels/{channel}")
-                    .about("Return the number of subscriptions to a channel by its name.")
+            .route(CommandRoute.get("/api/v1/channels/{channel}")
+                    .withSummary("Return the number of subscriptions to a channel by its name.")
                     .query(FieldSchema.NONE))
-            .at(CommandRoute.get("/pubsub/{topic}/info").compatible());
-    static final CommandSpec STATS = ALL.other(Permission.READ, "pubsub.stats", "Returns statistics for all channels.")
+            .route(CommandRoute.get("/pubsub/{topic}/info").compatible());
+    static final CommandSpec STATS = ALL.declare(
+                    Permission.READ, "pubsub.stats", "Returns statistics for all channels.")
             .returns(
                     integer("total_topics", "The number of subscribed channels, excluding patterns."),
                     integer("total_subscribers", "The number of subscriptions."),
@@ -154,12 +155,12 @@ public final class PubSubDescriptors {
                     integer("messages_delivered", "Messages delivered since the server started."),
                     integer("slow_consumers", "How often a subscriber has read too slowly."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(CommandRoute.get("/pubsub/stats").compatible());
+            .route(CommandRoute.get("/pubsub/stats").compatible());
 
     private PubSubDescriptors() {}
 
     private static CommandSpec subscription(String name, int arity, String summary) {
-        return ALL.other(Permission.READ, "pubsub." + name.toLowerCase(Locale.ROOT), summary)
+        return ALL.declare(Permission.READ, "pubsub." + name.toLowerCase(Locale.ROOT), summary)
                 .redisOnly(
                         name, arity, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE);
     }

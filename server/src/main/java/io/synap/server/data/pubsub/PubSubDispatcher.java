@@ -51,8 +51,8 @@ public final class PubSubDispatcher {
     /** The number of slots in the direct-mapped route cache. The top 10 bits of a channel's hash select the slot. */
     private static final int ROUTE_CACHE_SIZE = 1024;
 
-    /** Maximum number of entries in {@link #gaps}; above it, all subscribers are notified of a gap. */
-    private static final int GAPS_MAX = 1000;
+    /** Maximum number of entries in {@link #gapTargets}; above it, all subscribers are notified of a gap. */
+    private static final int GAP_TARGETS_MAX = 1000;
 
     private final PubSubService pubSub;
     private final EventExecutor executor;
@@ -97,7 +97,7 @@ public final class PubSubDispatcher {
     private final Runnable drainTask = this::drainBacklog;
 
     /** The {@link PatternSubscribers} and selected {@link PubSubSubscription}s that have missed a dropped message. */
-    private final Set<Object> gaps = ConcurrentHashMap.newKeySet();
+    private final Set<Object> gapTargets = ConcurrentHashMap.newKeySet();
 
     private volatile boolean gapForAll;
 
@@ -136,23 +136,23 @@ public final class PubSubDispatcher {
     }
 
     /** Thread-safe. */
-    long published() {
+    long publishedCount() {
         return published.getOpaque();
     }
 
     /** Thread-safe. */
-    long deliveries() {
+    long deliveryCount() {
         return deliveries.getOpaque();
     }
 
     /** Adds to a counter that has a single writer, and so needs no atomic update. */
-    private static void increment(AtomicLong counter, long delta) {
+    private static void addAsSingleWriter(AtomicLong counter, long delta) {
         counter.setOpaque(counter.getPlain() + delta);
     }
 
     // Subscriptions
 
-    PubSubSubscriberState stateOf(PubSubSubscriber subscriber) {
+    PubSubSubscriberState getOrCreateState(PubSubSubscriber subscriber) {
         return subscriberStates.computeIfAbsent(subscriber, key -> new PubSubSubscriberState(key, this));
     }
 
@@ -191,7 +191,7 @@ public final class PubSubDispatcher {
 
     /** Publishes a message and returns the number of receivers; a queue group counts as one. */
     public int publish(PubSubMessage message) {
-        int slot = resolveRoute(message.channel(), /* sharded= */ false);
+        int slot = resolveRouteSlot(message.channel(), /* sharded= */ false);
         return publishToRoute(message, slot);
     }
 
@@ -201,21 +201,21 @@ public final class PubSubDispatcher {
      * @param sharded true for SPUBLISH
      */
     public int publish(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
-        pubSub.checkChannel(channelLength);
-        pubSub.checkPayload(payloadLength);
-        int slot = resolveRoute(channel, channelLength, sharded);
+        pubSub.checkChannelLength(channelLength);
+        pubSub.checkPayloadLength(payloadLength);
+        int slot = resolveRouteSlot(channel, channelLength, sharded);
         CachedChannelSubscribers channelSubscribers = routeAt(slot);
-        if (!channelSubscribers.hasSubscribers() && !pubSub.hasOtherGroups()) {
+        if (!channelSubscribers.hasSubscribers() && !pubSub.hasOtherShardGroups()) {
             countPublished(slot);
             return 0;
         }
-        PubSubMessage message = pubSub.message(
+        PubSubMessage message = pubSub.createMessage(
                 channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
         return publishToRoute(message, slot);
     }
 
     private void countPublished(int slot) {
-        increment(published, 1);
+        addAsSingleWriter(published, 1);
         counters.recordPublished(counterIndexes[slot]);
     }
 
@@ -228,11 +228,11 @@ public final class PubSubDispatcher {
     }
 
     private CachedChannelSubscribers route(byte[] channel, boolean sharded) {
-        return routeAt(resolveRoute(channel, sharded));
+        return routeAt(resolveRouteSlot(channel, sharded));
     }
 
     /** Ensures that the cache holds the current route of a channel, and returns its slot. */
-    private int resolveRoute(byte[] channel, boolean sharded) {
+    private int resolveRouteSlot(byte[] channel, boolean sharded) {
         int hash = ChannelHash.of(channel);
         int slot = hash >>> ROUTE_SLOT_SHIFT;
         CachedChannelSubscribers cached = routes[slot];
@@ -242,7 +242,7 @@ public final class PubSubDispatcher {
         return slot;
     }
 
-    private int resolveRoute(long channel, int length, boolean sharded) {
+    private int resolveRouteSlot(long channel, int length, boolean sharded) {
         int hash = ChannelHash.of(channel, length);
         int slot = hash >>> ROUTE_SLOT_SHIFT;
         CachedChannelSubscribers cached = routes[slot];
@@ -260,7 +260,7 @@ public final class PubSubDispatcher {
     private int publishToRoute(PubSubMessage message, int slot) {
         countPublished(slot);
         CachedChannelSubscribers channelSubscribers = routeAt(slot);
-        if (!channelSubscribers.hasSubscribers() && !pubSub.hasOtherGroups()) {
+        if (!channelSubscribers.hasSubscribers() && !pubSub.hasOtherShardGroups()) {
             return 0;
         }
         if (message.isWriteNotification() && pubSub.isFollowing()) {
@@ -278,13 +278,13 @@ public final class PubSubDispatcher {
      * Like {@link #publish(long, int, long, int, boolean)}, but only selects the receivers; the caller sends the
      * message later.
      */
-    public Prepared prepare(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
-        pubSub.checkChannel(channelLength);
-        pubSub.checkPayload(payloadLength);
-        int slot = resolveRoute(channel, channelLength, sharded);
+    public Prepared preparePublish(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
+        pubSub.checkChannelLength(channelLength);
+        pubSub.checkPayloadLength(payloadLength);
+        int slot = resolveRouteSlot(channel, channelLength, sharded);
         countPublished(slot);
         CachedChannelSubscribers channelSubscribers = routeAt(slot);
-        PubSubMessage message = pubSub.message(
+        PubSubMessage message = pubSub.createMessage(
                 channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
         RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, channelSubscribers);
         return new Prepared(delivery.receivers(), () -> send(delivery));
@@ -295,13 +295,13 @@ public final class PubSubDispatcher {
      * number of receivers.
      */
     private int send(RoutedPubSubMessage delivery) {
-        pubSub.forward(delivery);
+        pubSub.forwardToOtherShardGroups(delivery);
         for (PubSubDispatcher dispatcher : pubSub.dispatchers()) {
             if (!delivery.hasReceiverOn(dispatcher)) {
                 continue;
             }
             if (dispatcher != this) {
-                dispatcher.offer(delivery);
+                dispatcher.enqueueOrDrop(delivery);
                 toWake.add(dispatcher);
                 scheduleEndBatch();
             } else if (backlog.isEmpty()) {
@@ -368,12 +368,12 @@ public final class PubSubDispatcher {
             deferredRemovals.forEach(this::removeNow);
             deferredRemovals.clear();
         }
-        increment(deliveries, receivers);
+        addAsSingleWriter(deliveries, receivers);
         unflushedBytes += (long) Math.max(1, receivers) * message.size();
     }
 
     /** Schedules a flush for a subscriber that has received a message. */
-    void markUnflushed(PubSubSubscriberState state) {
+    void scheduleFlush(PubSubSubscriberState state) {
         if (unflushed.isEmpty()) {
             unflushedSinceNanos = System.nanoTime();
         }
@@ -392,7 +392,7 @@ public final class PubSubDispatcher {
     private void endBatch() {
         endBatchScheduled = false;
         if (!toWake.isEmpty()) {
-            toWake.forEach(PubSubDispatcher::wake);
+            toWake.forEach(PubSubDispatcher::scheduleBacklogDrain);
             toWake.clear();
         }
         flushSubscribers();
@@ -415,10 +415,10 @@ public final class PubSubDispatcher {
     // Messages from other threads
 
     /**
-     * Appends a message to the backlog; {@link #wake} must follow. If the backlog is full, the message is dropped and
+     * Appends a message to the backlog; {@link #scheduleBacklogDrain} must follow. If the backlog is full, the message is dropped and
      * its receivers are notified of the gap. Thread-safe.
      */
-    void offer(RoutedPubSubMessage delivery) {
+    void enqueueOrDrop(RoutedPubSubMessage delivery) {
         long size = delivery.message().size();
         if (backlogBytes.addAndGet(size) <= BACKLOG_BYTES_MAX) {
             backlog.add(delivery);
@@ -426,16 +426,16 @@ public final class PubSubDispatcher {
         }
         backlogBytes.addAndGet(-size);
         pubSub.countDropped(MessageDropReason.LOOP_BACKLOG, 1);
-        if (gaps.size() < GAPS_MAX) {
-            gaps.addAll(Arrays.asList(delivery.channelSubscribers().patterns()));
-            gaps.addAll(delivery.chosen());
+        if (gapTargets.size() < GAP_TARGETS_MAX) {
+            gapTargets.addAll(Arrays.asList(delivery.channelSubscribers().patterns()));
+            gapTargets.addAll(delivery.chosen());
         } else {
             gapForAll = true;
         }
     }
 
     /** Schedules the delivery of the backlog. Thread-safe. */
-    void wake() {
+    void scheduleBacklogDrain() {
         if (!backlog.isEmpty() && drainScheduled.compareAndSet(false, true)) {
             executor.execute(drainTask);
         }
@@ -484,7 +484,7 @@ public final class PubSubDispatcher {
     }
 
     private void reportGaps() {
-        if (gaps.isEmpty() && !gapForAll) {
+        if (gapTargets.isEmpty() && !gapForAll) {
             return;
         }
         Set<PubSubSubscriberState> affected = new HashSet<>();
@@ -492,8 +492,8 @@ public final class PubSubDispatcher {
             gapForAll = false;
             affected.addAll(subscriberStates.values());
         }
-        for (Object target : gaps.toArray()) {
-            gaps.remove(target);
+        for (Object target : gapTargets.toArray()) {
+            gapTargets.remove(target);
             switch (target) {
                 case PatternSubscribers subscribers -> {
                     LoopPatternSubscriptions local = subscribers.onLoop(this);

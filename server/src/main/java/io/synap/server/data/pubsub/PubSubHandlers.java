@@ -75,7 +75,7 @@ final class PubSubHandlers {
         }
         byte[] payload = payload(fields, value);
         Map<String, String> metadata = metadata(fields.find(PubSubDescriptors.METADATA), payload.length);
-        PubSubMessage message = pubSub.message(name, payload, value != null && value.isTextual(), metadata);
+        PubSubMessage message = pubSub.createMessage(name, payload, value != null && value.isTextual(), metadata);
         int matched = pubSub.publish(message);
         ResultEncoder out = call.out().beginObject();
         out.name("message_id").text(Long.toString(message.id()));
@@ -86,7 +86,7 @@ final class PubSubHandlers {
     private byte[] payload(JsonObjectReader fields, @Nullable JsonNode value) {
         String encoded = fields.textOrNull(PubSubDescriptors.PAYLOAD_BASE64);
         if (encoded == null) {
-            ValueJsonCodec.read(value == null ? fields.any(PubSubDescriptors.PAYLOAD) : value, scratch);
+            ValueJsonCodec.read(value == null ? fields.requireNode(PubSubDescriptors.PAYLOAD) : value, scratch);
             return scratch.toArray();
         }
         if (value != null) {
@@ -126,15 +126,15 @@ final class PubSubHandlers {
                 .name("total_topics")
                 .number(pubSub.channelCount(false))
                 .name("total_subscribers")
-                .number(pubSub.subscriptions())
+                .number(pubSub.subscriptionCount())
                 .name("total_wildcard_subscriptions")
                 .number(patterns)
                 .name("messages_published")
-                .number(pubSub.published())
+                .number(pubSub.publishedCount())
                 .name("messages_delivered")
-                .number(pubSub.deliveries())
+                .number(pubSub.deliveryCount())
                 .name("slow_consumers")
-                .number(pubSub.slowConsumers())
+                .number(pubSub.slowConsumerCount())
                 .endObject();
     }
 
@@ -144,7 +144,7 @@ final class PubSubHandlers {
         List<byte[]> names = matchingChannels(call);
         ResultEncoder out = call.out().beginObject().name("topics").beginArray();
         for (byte[] name : firstSorted(names, limit)) {
-            out.text(BinaryNameEscaper.of(name));
+            out.text(BinaryNameEscaper.escape(name));
         }
         out.endArray().name("count").number(names.size()).endObject();
     }
@@ -165,7 +165,7 @@ final class PubSubHandlers {
             out.beginObject();
             ChannelMessageEvent.channel(out, "channel", name, scratch);
             out.name("subscriptions")
-                    .number(pubSub.subscriptions(name, /* sharded= */ false))
+                    .number(pubSub.channelSubscriptionCount(name, /* sharded= */ false))
                     .endObject();
         }
         String next =
@@ -221,7 +221,7 @@ final class PubSubHandlers {
         ResultEncoder out = call.out().beginObject();
         ChannelMessageEvent.channel(out, "topic", name, scratch);
         out.name("subscriber_count")
-                .number(pubSub.subscriptions(name, /* sharded= */ false))
+                .number(pubSub.channelSubscriptionCount(name, /* sharded= */ false))
                 .endObject();
     }
 }

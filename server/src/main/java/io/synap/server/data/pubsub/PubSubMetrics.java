@@ -35,10 +35,10 @@ final class PubSubMetrics implements MetricSource {
                         + " all protocols.",
                 points -> counters.forEach(loopCounters -> points.add(loopCounters.broadcasts())));
         families.counter("pubsub_operations_total", "Operations on pub/sub.", points -> {
-            addOperations(points, "publish", "success", pubSub.published());
-            addOperations(points, "subscribe", "success", pubSub.subscribed());
-            addOperations(points, "subscribe", "error", pubSub.refused());
-            addOperations(points, "unsubscribe", "success", pubSub.unsubscribed());
+            addOperations(points, "publish", "success", pubSub.publishedCount());
+            addOperations(points, "subscribe", "success", pubSub.subscribedCount());
+            addOperations(points, "subscribe", "error", pubSub.refusedSubscriptionCount());
+            addOperations(points, "unsubscribe", "success", pubSub.unsubscribedCount());
         });
         families.gauge(
                 "pubsub_subscriptions",
@@ -47,16 +47,16 @@ final class PubSubMetrics implements MetricSource {
         families.counter(
                 "pubsub_deliveries_total",
                 "Messages delivered to subscribers.",
-                points -> points.add(pubSub.deliveries()));
+                points -> points.add(pubSub.deliveryCount()));
         families.counter("pubsub_dropped_total", "Messages that did not reach a subscriber.", points -> {
             for (MessageDropReason reason : MessageDropReason.values()) {
-                points.add(pubSub.dropped(reason), "reason", reason.label());
+                points.add(pubSub.droppedCount(reason), "reason", reason.label());
             }
         });
         families.counter(
                 "pubsub_slow_consumers_total",
                 "Subscribers that read too slowly.",
-                points -> points.add(pubSub.slowConsumers()));
+                points -> points.add(pubSub.slowConsumerCount()));
     }
 
     private static void addOperations(
@@ -69,7 +69,7 @@ final class PubSubMetrics implements MetricSource {
     private void subscriptions(MetricFamilies.Points<Number> points) {
         long[] bySlot = new long[topicLabels.slotCount()];
         pubSub.forEachChannel((channel, count) -> bySlot[topicLabels.slotOf(channel)] += count);
-        long remaining = pubSub.subscriptions();
+        long remaining = pubSub.subscriptionCount();
         for (int slot = BoundedLabelValues.OTHER + 1; slot < bySlot.length; slot++) {
             if (bySlot[slot] > 0) {
                 points.add(bySlot[slot], "topic", topicLabels.label(slot));

@@ -48,34 +48,34 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private final PublishGate gate;
 
     /** Whether there was an election or a transfer since the last complete registration. */
-    private final AtomicBoolean failover = new AtomicBoolean(true);
+    private final AtomicBoolean failoverSinceLastSync = new AtomicBoolean(true);
 
     /** The time at which the leader last reported a full heap; null if it never has. */
-    private volatile @Nullable Long heapFullMillis;
+    private volatile @Nullable Long heapFullReportedAtMillis;
 
     private PubSubRelay(PubSubService pubSub, DataNode node, Executor timeoutExecutor) {
         super(node, MemberLink.Kind.PUBSUB);
         this.pubSub = pubSub;
         this.node = node;
-        this.leadership = Objects.requireNonNull(node.leadership());
+        this.leadership = Objects.requireNonNull(node.leaderTracker());
         this.gate = new PublishGate(timeoutExecutor);
     }
 
     /** Must be called before the first subscription, and before the node joins its cluster. */
-    public static void connect(PubSubService pubSub, DataNode node) {
-        connect(
+    public static void install(PubSubService pubSub, DataNode node) {
+        install(
                 pubSub,
                 node,
                 () -> VertxInternals.eventLoop(Objects.requireNonNull(Vertx.currentContext())),
                 CompletableFuture.delayedExecutor(PublishGate.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS, Runnable::run));
     }
 
-    static void connect(
+    static void install(
             PubSubService pubSub, DataNode node, Supplier<EventExecutor> currentLoop, Executor timeoutExecutor) {
         PubSubRelay relay = new PubSubRelay(pubSub, node, timeoutExecutor);
         pubSub.setRelay(relay);
         relay.start();
-        relay.leadership.onLeader(_ -> relay.failover.set(true));
+        relay.leadership.onLeader(_ -> relay.failoverSinceLastSync.set(true));
         node.onRoleChange(() -> {
             if (node.isNonLeaderMember()) {
                 relay.gate.becomeFollower();
@@ -137,8 +137,8 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     }
 
     /** @throws SynapException LIMIT_REACHED if the leader has just reported a full heap */
-    void checkLeaderHeap() {
-        Long reported = heapFullMillis;
+    void throwIfLeaderHeapFull() {
+        Long reported = heapFullReportedAtMillis;
         if (reported != null && Math.abs(pubSub.clock().millis() - reported) < REFUSAL_MILLIS) {
             throw RetainedHeapLimit.refusal();
         }
@@ -149,13 +149,13 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
      * heap is full. Null if they are already accepted.
      */
     @Nullable
-    CompletionStage<Void> accepted() {
+    CompletionStage<Void> whenAcceptedByLeader() {
         CompletionStage<Void> registered = registered();
         if (registered != null) {
-            return registered.thenRun(this::checkLeaderHeap);
+            return registered.thenRun(this::throwIfLeaderHeapFull);
         }
         try {
-            checkLeaderHeap();
+            throwIfLeaderHeapFull();
             return null;
         } catch (SynapException e) {
             return CompletableFuture.failedFuture(e);
@@ -166,14 +166,15 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
      * Sends a published message from the leader to a member.
      *
      * @param sharded true for SPUBLISH
-     * @param groups the queue groups in which a subscriber of this member gets the message
+     * @param queueGroups the queue groups in which a subscriber of this member gets the message
      */
-    static void send(MemberLink link, PubSubMessage message, boolean sharded, List<ChannelInterest> groups) {
+    static void sendMessage(
+            MemberLink link, PubSubMessage message, boolean sharded, List<ChannelInterest> queueGroups) {
         InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> {
             out.writeByte(MESSAGE);
             new ForwardedPubSubMessage(message, sharded).writeTo(out);
             message.writeOrigin(out);
-            for (ChannelInterest group : groups) {
+            for (ChannelInterest group : queueGroups) {
                 group.writeTo(out);
             }
         });
@@ -188,21 +189,21 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     protected void read(DataInputStream in) throws IOException {
         byte type = in.readByte();
         switch (type) {
-            case MESSAGE -> deliver(in);
-            case MEMBERS -> expectMembers(in);
+            case MESSAGE -> readAndDeliverMessage(in);
+            case MEMBERS -> readExpectedMembers(in);
             case HEAP_FULL -> {
-                heapFullMillis = pubSub.clock().millis();
+                heapFullReportedAtMillis = pubSub.clock().millis();
                 // Fail the waiting subscribe commands at once, so that one with many channels stops sending them to the
                 // leader.
                 releaseWaiters();
             }
-            case REFUSED -> endSubscribers(ChannelInterest.read(in));
+            case REFUSED -> endRefusedSubscriptions(ChannelInterest.read(in));
             default -> throw new IOException("unknown pub/sub message " + type);
         }
     }
 
-    private void endSubscribers(ChannelInterest interest) {
-        PatternSubscribers subscribers = pubSub.index().ofPattern(interest.pattern());
+    private void endRefusedSubscriptions(ChannelInterest interest) {
+        PatternSubscribers subscribers = pubSub.index().subscribersOfPattern(interest.pattern());
         // Ignore a late message from the former leader if this node is no longer a follower.
         if (subscribers != null && isFollowing()) {
             for (PubSubDispatcher dispatcher : pubSub.dispatchers()) {
@@ -215,7 +216,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         }
     }
 
-    private void expectMembers(DataInputStream in) throws IOException {
+    private void readExpectedMembers(DataInputStream in) throws IOException {
         Set<String> members = new HashSet<>();
         while (in.available() > 0) {
             members.add(in.readUTF());
@@ -223,16 +224,16 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         gate.expect(members);
     }
 
-    private void deliver(DataInputStream in) throws IOException {
-        ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextId());
+    private void readAndDeliverMessage(DataInputStream in) throws IOException {
+        ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextMessageId());
         PubSubMessage message = forwarded.message().withOrigin(in);
-        Set<ChannelInterest> groups = new HashSet<>();
+        Set<ChannelInterest> queueGroups = new HashSet<>();
         while (in.available() > 0) {
-            groups.add(ChannelInterest.read(in));
+            queueGroups.add(ChannelInterest.read(in));
         }
-        CachedChannelSubscribers channelSubscribers = pubSub.route(message.channel(), forwarded.isSharded());
+        CachedChannelSubscribers channelSubscribers = pubSub.findSubscribers(message.channel(), forwarded.isSharded());
         RoutedPubSubMessage delivery =
-                RoutedPubSubMessage.of(message, channelSubscribers, group -> groups.contains(group.interest()));
+                RoutedPubSubMessage.of(message, channelSubscribers, group -> queueGroups.contains(group.interest()));
         // Subscribers outside queue groups get the keyspace notification that this node generates itself.
         pubSub.deliver(message.isWriteNotification() ? delivery.onlyQueueGroups() : delivery);
     }
@@ -241,14 +242,14 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     protected void onLinkUp(MemberLink openedLink) {
         if (leadership.hasResigned(openedLink.peer())) {
             // The peer had resigned but still leads, so its leadership transfer was aborted.
-            failover.set(true);
+            failoverSinceLastSync.set(true);
         }
     }
 
     /** Tells local subscribers, once their interests are registered again, that they may have missed messages. */
     @Override
     protected void onInitialSyncDone() {
-        pubSub.notifyInterrupted(failover.getAndSet(false));
+        pubSub.notifyInterrupted(failoverSinceLastSync.getAndSet(false));
     }
 
     @Override

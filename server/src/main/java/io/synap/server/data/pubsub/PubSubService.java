@@ -163,22 +163,23 @@ public final class PubSubService {
 
     /**
      * Adds a subscription; called on the subscriber's event loop. The subscription receives all messages that are published
-     * after the return; on a follower, after {@link #acceptedByLeader}.
+     * after the return; on a follower, after {@link #whenAcceptedByLeader}.
      *
-     * @param group the queue group, in which one member receives each message; null for none
+     * @param queueGroup the queue group, in which one member receives each message; null for none
      * @throws SynapException OVERLOADED if the limit of subscriptions is reached; LIMIT_REACHED; CHANNEL_TOO_LONG
      */
-    public PubSubSubscription subscribe(PubSubSubscriber subscriber, ChannelPattern pattern, @Nullable String group) {
-        checkChannel(pattern.length());
+    public PubSubSubscription subscribe(
+            PubSubSubscriber subscriber, ChannelPattern pattern, @Nullable String queueGroup) {
+        checkChannelLength(pattern.length());
         if (!subscriber.loop().inEventLoop()) {
             throw new IllegalStateException("not on the subscriber's event loop");
         }
         RetainedHeapLimit.check();
         PubSubRelay currentRelay = relay;
         if (currentRelay != null) {
-            currentRelay.checkLeaderHeap();
+            currentRelay.throwIfLeaderHeapFull();
         }
-        PubSubSubscription created = add(subscriber, pattern, group);
+        PubSubSubscription created = add(subscriber, pattern, queueGroup);
         subscribed.increment();
         reportInterest(created, 1);
         return created;
@@ -190,20 +191,20 @@ public final class PubSubService {
     }
 
     /** Sets the number of subscribers that a proxy subscription represents. */
-    void resize(PubSubSubscription remote, int subscribers) {
-        subscriptionIndex.resize(remote, subscribers);
+    void setProxySubscriberCount(PubSubSubscription remote, int subscribers) {
+        subscriptionIndex.setSubscriberCount(remote, subscribers);
     }
 
-    private PubSubSubscription add(PubSubSubscriber subscriber, ChannelPattern pattern, @Nullable String group) {
+    private PubSubSubscription add(PubSubSubscriber subscriber, ChannelPattern pattern, @Nullable String queueGroup) {
         PubSubDispatcher dispatcher = dispatcher(subscriber.loop());
-        PubSubSubscriberState state = dispatcher.stateOf(subscriber);
+        PubSubSubscriberState state = dispatcher.getOrCreateState(subscriber);
         PubSubSubscription created = subscriptionIndex.add(
                 pattern,
                 subscriber instanceof MemberSubscriber,
                 subscribers -> new PubSubSubscription(
                         state,
                         subscribers,
-                        group == null ? null : subscribers.getOrCreateGroup(group),
+                        queueGroup == null ? null : subscribers.getOrCreateGroup(queueGroup),
                         lastMessageId.get()));
         if (created == null) {
             dispatcher.removeIfIdle(state);
@@ -229,7 +230,7 @@ public final class PubSubService {
         if (!subscription.isRemote()) {
             unsubscribed.increment();
             reportInterest(subscription, -1);
-            reportFull(subscription, /* full= */ false);
+            reportBacklogToLeader(subscription, /* full= */ false);
         }
     }
 
@@ -253,7 +254,7 @@ public final class PubSubService {
      * Reports to the leader whether a queue group subscriber is full (has a backlog), so that the leader prefers the
      * others. Called on the subscriber's event loop.
      */
-    void reportFull(PubSubSubscription subscription, boolean full) {
+    void reportBacklogToLeader(PubSubSubscription subscription, boolean full) {
         PubSubRelay currentRelay = relay;
         if (currentRelay != null && subscription.group() != null && subscription.reportedFull != full) {
             subscription.reportedFull = full;
@@ -265,16 +266,16 @@ public final class PubSubService {
      * Completes when the leader has registered this node's subscription changes; null if there is nothing to wait for.
      */
     @Nullable
-    CompletionStage<Void> registeredWithLeader() {
+    CompletionStage<Void> whenRegisteredWithLeader() {
         PubSubRelay currentRelay = relay;
         return currentRelay == null ? null : currentRelay.registered();
     }
 
-    /** Like {@link #registeredWithLeader}, but fails if the leader has no heap left for the subscriptions. */
+    /** Like {@link #whenRegisteredWithLeader}, but fails if the leader has no heap left for the subscriptions. */
     @Nullable
-    CompletionStage<Void> acceptedByLeader() {
+    CompletionStage<Void> whenAcceptedByLeader() {
         PubSubRelay currentRelay = relay;
-        return currentRelay == null ? null : currentRelay.accepted();
+        return currentRelay == null ? null : currentRelay.whenAcceptedByLeader();
     }
 
     /** Whether this node follows a leader, which then selects the receivers in queue groups. */
@@ -311,9 +312,9 @@ public final class PubSubService {
 
     // Messages
 
-    /** Like {@link #message(byte[], byte[], boolean, Map)}, for a payload that is not a JSON string. */
-    public PubSubMessage message(byte[] channel, byte[] payload, Map<String, String> headers) {
-        return message(channel, payload, /* jsonString= */ false, headers);
+    /** Like {@link #createMessage(byte[], byte[], boolean, Map)}, for a payload that is not a JSON string. */
+    public PubSubMessage createMessage(byte[] channel, byte[] payload, Map<String, String> headers) {
+        return createMessage(channel, payload, /* jsonString= */ false, headers);
     }
 
     /**
@@ -322,9 +323,10 @@ public final class PubSubService {
      * @param jsonString whether the payload was published as a JSON string; see {@link PubSubMessage#isString}
      * @throws SynapException CHANNEL_TOO_LONG, MESSAGE_TOO_LARGE
      */
-    public PubSubMessage message(byte[] channel, byte[] payload, boolean jsonString, Map<String, String> headers) {
-        checkChannel(channel.length);
-        checkPayload(payload.length);
+    public PubSubMessage createMessage(
+            byte[] channel, byte[] payload, boolean jsonString, Map<String, String> headers) {
+        checkChannelLength(channel.length);
+        checkPayloadLength(payload.length);
         if (switchMaster != null && switchMaster.isAnnouncement(channel, payload)) {
             throw new SynapException(
                     ErrorCode.NO_PERMISSION, "only the server announces its leader to Sentinel clients");
@@ -337,7 +339,7 @@ public final class PubSubService {
      * Creates a notification about a key or a room, visible only to subscribers that may read that resource. The
      * channel length is not limited, because the channel can contain the resource's name.
      */
-    public PubSubMessage serverNotification(
+    public PubSubMessage createServerNotification(
             byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean keyMiss) {
         PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name, keyMiss);
         return new PubSubMessage(
@@ -358,13 +360,13 @@ public final class PubSubService {
 
     private int publishOffLoop(PubSubMessage message) {
         byte[] channel = message.channel();
-        CachedChannelSubscribers channelSubscribers = route(channel, /* sharded= */ false);
+        CachedChannelSubscribers channelSubscribers = findSubscribers(channel, /* sharded= */ false);
         synchronized (offLoopCounters) {
             offLoopCounters.recordPublished(offLoopCounters.counterIndex(channel, channelSubscribers.hasSubscribers()));
         }
         offLoopPublished.increment();
         RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, channelSubscribers);
-        forward(delivery);
+        forwardToOtherShardGroups(delivery);
         deliver(delivery);
         return delivery.receivers();
     }
@@ -374,7 +376,7 @@ public final class PubSubService {
      *
      * @param sharded true for a shard channel (SPUBLISH)
      */
-    CachedChannelSubscribers route(byte[] channel, boolean sharded) {
+    CachedChannelSubscribers findSubscribers(byte[] channel, boolean sharded) {
         return subscriptionIndex.find(channel, ChannelHash.of(channel), sharded);
     }
 
@@ -382,8 +384,8 @@ public final class PubSubService {
     void deliver(RoutedPubSubMessage delivery) {
         for (PubSubDispatcher dispatcher : dispatchers) {
             if (delivery.hasReceiverOn(dispatcher)) {
-                dispatcher.offer(delivery);
-                dispatcher.wake();
+                dispatcher.enqueueOrDrop(delivery);
+                dispatcher.scheduleBacklogDrain();
             }
         }
     }
@@ -392,7 +394,7 @@ public final class PubSubService {
         return subscriptionIndex;
     }
 
-    long nextId() {
+    long nextMessageId() {
         return lastMessageId.incrementAndGet();
     }
 
@@ -401,13 +403,13 @@ public final class PubSubService {
     }
 
     /** Whether a message can have receivers in other shard groups. */
-    boolean hasOtherGroups() {
+    boolean hasOtherShardGroups() {
         PubSubShardGroupBridge currentBridge = bridge;
         return currentBridge != null && currentBridge.hasOtherGroups();
     }
 
     /** Sends a client's message to the other shard groups. Notifications stay in their group. */
-    void forward(RoutedPubSubMessage delivery) {
+    void forwardToOtherShardGroups(RoutedPubSubMessage delivery) {
         PubSubShardGroupBridge currentBridge = bridge;
         if (currentBridge != null
                 && currentBridge.hasOtherGroups()
@@ -416,13 +418,13 @@ public final class PubSubService {
         }
     }
 
-    void checkChannel(int length) {
+    void checkChannelLength(int length) {
         if (length > limits.channelBytesMax()) {
             throw new SynapException(ErrorCode.CHANNEL_TOO_LONG);
         }
     }
 
-    void checkPayload(int length) {
+    void checkPayloadLength(int length) {
         limits.checkMessage(length);
     }
 
@@ -434,8 +436,8 @@ public final class PubSubService {
     }
 
     /** The number of subscriptions of all kinds. */
-    public int subscriptions() {
-        return subscriptionIndex.subscriptions();
+    public int subscriptionCount() {
+        return subscriptionIndex.subscriptionCount();
     }
 
     /** The number of patterns with wildcards that have subscriptions. */
@@ -469,8 +471,8 @@ public final class PubSubService {
     }
 
     /** Returns the number of exact-name subscriptions to a channel, including those in queue groups. */
-    public int subscriptions(byte[] channel, boolean sharded) {
-        PatternSubscribers subscribers = subscriptionIndex.ofChannel(channel, sharded);
+    public int channelSubscriptionCount(byte[] channel, boolean sharded) {
+        PatternSubscribers subscribers = subscriptionIndex.subscribersOfChannel(channel, sharded);
         return subscribers == null ? 0 : subscribers.count();
     }
 
@@ -502,38 +504,40 @@ public final class PubSubService {
     }
 
     /** Messages that were published since the start. */
-    public long published() {
+    public long publishedCount() {
         return offLoopPublished.sum()
-                + dispatchers.stream().mapToLong(PubSubDispatcher::published).sum();
+                + dispatchers.stream()
+                        .mapToLong(PubSubDispatcher::publishedCount)
+                        .sum();
     }
 
     /** Messages that were delivered since the start, counted for each subscriber. */
-    public long deliveries() {
-        return dispatchers.stream().mapToLong(PubSubDispatcher::deliveries).sum();
+    public long deliveryCount() {
+        return dispatchers.stream().mapToLong(PubSubDispatcher::deliveryCount).sum();
     }
 
     /** Subscriptions that were added since the start. */
-    public long subscribed() {
+    public long subscribedCount() {
         return subscribed.sum();
     }
 
     /** Subscriptions that were refused since the start because of the limit. */
-    public long refused() {
+    public long refusedSubscriptionCount() {
         return refused.sum();
     }
 
     /** Subscriptions that ended since the start. */
-    public long unsubscribed() {
+    public long unsubscribedCount() {
         return unsubscribed.sum();
     }
 
     /** Messages that were dropped since the start. */
-    public long dropped(MessageDropReason reason) {
+    public long droppedCount(MessageDropReason reason) {
         return dropCounter(reason).sum();
     }
 
     /** Slow subscribers since the start. */
-    public long slowConsumers() {
+    public long slowConsumerCount() {
         return slowConsumers.sum();
     }
 }

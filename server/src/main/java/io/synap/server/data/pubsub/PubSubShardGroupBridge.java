@@ -62,16 +62,16 @@ public final class PubSubShardGroupBridge {
 
     public static void connect(PubSubService pubSub, ShardGroupRpcClient rpcClient) {
         PubSubShardGroupBridge bridge = new PubSubShardGroupBridge(pubSub, rpcClient);
-        rpcClient.on(MESSAGES_RPC, bridge::receive);
+        rpcClient.registerHandler(MESSAGES_RPC, bridge::receive);
         ShardGroupInterestLog interest = new ShardGroupInterestLog(pubSub.index(), bridge::invalidate);
         pubSub.index().setListener(interest);
         // A role change starts another epoch of the interest log, so that the other groups fetch a full snapshot.
         rpcClient.node().onRoleChange(interest::startEpoch);
-        rpcClient.on(INTEREST_RPC, request -> {
+        rpcClient.registerHandler(INTEREST_RPC, request -> {
             bridge.awaitSubscribers();
             return interest.respond(request);
         });
-        rpcClient.on(INTEREST_CHANGED_RPC, request -> {
+        rpcClient.registerHandler(INTEREST_CHANGED_RPC, request -> {
             PubSubShardGroupOutbox outbox = bridge.outboxes.get(request.readInt());
             if (outbox != null) {
                 outbox.invalidateInterest();
@@ -87,7 +87,7 @@ public final class PubSubShardGroupBridge {
      */
     private void invalidate(int group) {
         AtomicInteger unsent = invalidations.computeIfAbsent(group, _ -> new AtomicInteger());
-        if (unsent.getAndIncrement() == 0 && !rpcClient.run(() -> sendInvalidations(group, unsent))) {
+        if (unsent.getAndIncrement() == 0 && !rpcClient.tryRunInBackground(() -> sendInvalidations(group, unsent))) {
             unsent.set(0);
         }
     }
@@ -112,7 +112,7 @@ public final class PubSubShardGroupBridge {
     }
 
     boolean hasOtherGroups() {
-        return !topology.others().isEmpty();
+        return !topology.otherGroups().isEmpty();
     }
 
     /** Enqueues a locally published message for all other shard groups. Does not block. */
@@ -124,14 +124,14 @@ public final class PubSubShardGroupBridge {
             var _ = message.claim(
                     Objects.requireNonNull(subscription.queueGroup()).key());
         }
-        for (Integer group : topology.others()) {
+        for (Integer group : topology.otherGroups()) {
             outboxes.computeIfAbsent(group, this::openOutbox).offer(message);
         }
     }
 
     private PubSubShardGroupOutbox openOutbox(int group) {
         PubSubShardGroupOutbox outbox = new PubSubShardGroupOutbox(pubSub, rpcClient, group);
-        var _ = rpcClient.run(() -> {
+        var _ = rpcClient.tryRunInBackground(() -> {
             outbox.run();
             outboxes.remove(group);
         });
@@ -155,9 +155,9 @@ public final class PubSubShardGroupBridge {
         List<RoutedPubSubMessage> deliveries = new ArrayList<>();
         for (int next = 0, count = in.readInt(); next < count; next++) {
             int index = next;
-            ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextId());
+            ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextMessageId());
             CachedChannelSubscribers channelSubscribers =
-                    pubSub.route(forwarded.message().channel(), forwarded.isSharded());
+                    pubSub.findSubscribers(forwarded.message().channel(), forwarded.isSharded());
             // The predicate selects the queue groups that were granted this message. On the first attempt it only
             // collects the grant requests.
             deliveries.add(RoutedPubSubMessage.of(forwarded.message(), channelSubscribers, queueGroup -> {

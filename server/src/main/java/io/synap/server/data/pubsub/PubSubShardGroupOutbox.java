@@ -101,7 +101,7 @@ final class PubSubShardGroupOutbox {
 
     /** Sends until the group is removed from the cluster, or the server stops. */
     void run() throws InterruptedException {
-        while (!rpcClient.isClosed() && rpcClient.node().groups().others().contains(group)) {
+        while (!rpcClient.isClosed() && rpcClient.node().groups().otherGroups().contains(group)) {
             List<ForwardedPubSubMessage> batch = nextBatch();
             try {
                 if (!batch.isEmpty()) {

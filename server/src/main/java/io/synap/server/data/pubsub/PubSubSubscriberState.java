@@ -51,7 +51,7 @@ final class PubSubSubscriberState {
         }
         if (!unflushed) {
             unflushed = true;
-            dispatcher.markUnflushed(this);
+            dispatcher.scheduleFlush(this);
         }
     }
 

@@ -32,20 +32,20 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     private final RespEventLoop loop;
     private final PubSubDispatcher dispatcher;
     private final RespPushEncoder encoder = new RespPushEncoder();
-    private final RespCommandHandler publishEvent;
+    private final RespCommandHandler streamAppendHandler;
     /** The number of messages that are deferred until the operation log is synced. */
     private int deferredMessages;
 
     /**
      * Creates the commands.
      *
-     * @param publishEvent executes the compatible API's {@code SPUBLISH room event data}, which appends to a stream
+     * @param streamAppendHandler executes the compatible API's {@code SPUBLISH room event data}, which appends to a stream
      */
-    public RespPubSubCommands(RespEventLoop loop, PubSubService pubSub, RespCommandHandler publishEvent) {
+    public RespPubSubCommands(RespEventLoop loop, PubSubService pubSub, RespCommandHandler streamAppendHandler) {
         this.pubSub = pubSub;
         this.loop = loop;
         this.dispatcher = pubSub.dispatcher(loop.eventLoop());
-        this.publishEvent = publishEvent;
+        this.streamAppendHandler = streamAppendHandler;
     }
 
     @Override
@@ -64,14 +64,14 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     }
 
     /** Adds the numbers of channels and patterns to the stats section of INFO. */
-    public static void describe(PubSubService pubSub, Map<String, Object> lines) {
+    public static void addInfoStats(PubSubService pubSub, Map<String, Object> lines) {
         lines.put("pubsub_channels", pubSub.channelCount(false));
         lines.put("pubsub_patterns", pubSub.patternCount());
         lines.put("pubsubshard_channels", pubSub.channelCount(true));
     }
 
     public void register(RespCommandTable table) {
-        loop.pushBuffers(this);
+        loop.setPushBufferFactory(this);
         table.add(PubSubDescriptors.SUBSCRIBE, call -> subscribe(call, ChannelPattern::channel));
         table.add(PubSubDescriptors.PSUBSCRIBE, call -> subscribe(call, ChannelPattern::glob));
         table.add(PubSubDescriptors.SSUBSCRIBE, call -> subscribe(call, ChannelPattern::shardChannel));
@@ -86,7 +86,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
                 call -> unsubscribe(call, ChannelPattern.Kind.SHARD_CHANNEL, ChannelPattern::shardChannel));
         table.add(PubSubDescriptors.PUBLISH, call -> publish(call, /* sharded= */ false));
         table.add(PubSubDescriptors.SPUBLISH, call -> publish(call, /* sharded= */ true));
-        table.addOverload(PubSubDescriptors.SPUBLISH_EVENT, publishEvent);
+        table.addOverload(PubSubDescriptors.SPUBLISH_EVENT, streamAppendHandler);
         SubcommandDispatcher subcommands = new SubcommandDispatcher("PUBSUB");
         subcommands.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
             replyWithChannels(call, /* sharded= */ false);
@@ -107,7 +107,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         table.add(PubSubDescriptors.PUBSUB, subcommands);
     }
 
-    private static ChannelPattern argument(
+    private static ChannelPattern parsePattern(
             RespCommandContext call, int index, Function<byte[], ChannelPattern> patternParser) {
         return patternParser.apply(RawMemory.toArray(call.address(index), call.length(index)));
     }
@@ -128,12 +128,12 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         int countBefore = subscriber.size();
         try {
             for (int i = 1; i < call.count(); i++) {
-                ChannelPattern pattern = argument(call, i, patternParser);
+                ChannelPattern pattern = parsePattern(call, i, patternParser);
                 subscriber.add(pattern);
-                confirm(call, subscriber, pattern);
+                writeConfirmation(call, subscriber, pattern);
             }
         } finally {
-            awaitLeader(call, subscriber.size() > countBefore);
+            holdRepliesUntilLeaderAck(call, subscriber.size() > countBefore);
         }
     }
 
@@ -141,8 +141,8 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
      * On a follower, holds back the confirmations until the leader has registered the change. If the leader refuses it,
      * the connection is closed.
      */
-    private void awaitLeader(RespCommandContext call, boolean hasAdded) {
-        CompletionStage<Void> registered = hasAdded ? pubSub.acceptedByLeader() : pubSub.registeredWithLeader();
+    private void holdRepliesUntilLeaderAck(RespCommandContext call, boolean hasAdded) {
+        CompletionStage<Void> registered = hasAdded ? pubSub.whenAcceptedByLeader() : pubSub.whenRegisteredWithLeader();
         if (registered != null) {
             call.connection().pushBuffer().holdOutputUntil(registered);
         }
@@ -154,26 +154,26 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
                 (RespPubSubSubscriber) call.connection().pushBuffer();
         for (int i = 1; i < call.count(); i++) {
             // Check the limit on heap copies of arguments before any subscription is removed.
-            call.arguments().countCopy(i);
+            call.arguments().chargeHeapCopy(i);
         }
         for (int i = 1; i < call.count(); i++) {
-            ChannelPattern pattern = argument(call, i, patternParser);
+            ChannelPattern pattern = parsePattern(call, i, patternParser);
             subscriber.remove(pattern);
-            confirm(call, subscriber, pattern);
+            writeConfirmation(call, subscriber, pattern);
         }
         if (call.count() > 1) {
-            awaitLeader(call, /* hasAdded= */ false);
+            holdRepliesUntilLeaderAck(call, /* hasAdded= */ false);
             return;
         }
         List<ChannelPattern> patterns = subscriber.subscribedPatterns(kind);
         for (ChannelPattern pattern : patterns) {
             subscriber.remove(pattern);
-            confirm(call, subscriber, pattern);
+            writeConfirmation(call, subscriber, pattern);
         }
-        awaitLeader(call, /* hasAdded= */ false);
+        holdRepliesUntilLeaderAck(call, /* hasAdded= */ false);
         // As in Redis, a client without subscriptions gets one confirmation with a null channel.
         if (patterns.isEmpty()) {
-            call.reply().push(3);
+            call.reply().pushHeader(3);
             call.reply().bulk(call.name());
             call.reply().nullBulk();
             call.reply().integer(subscriber.count(kind));
@@ -182,9 +182,10 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     }
 
     /** Confirms a change. The client receives this even if it has turned replies off, or if an error follows. */
-    private static void confirm(RespCommandContext call, RespPubSubSubscriber subscriber, ChannelPattern pattern) {
+    private static void writeConfirmation(
+            RespCommandContext call, RespPubSubSubscriber subscriber, ChannelPattern pattern) {
         RespReplyEncoder reply = call.reply();
-        reply.push(3);
+        reply.pushHeader(3);
         reply.bulk(call.name());
         reply.bulk(pattern.bytes());
         reply.integer(subscriber.count(pattern.kind()));
@@ -195,8 +196,8 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         call.requirePublish(false);
         // A transaction's dry run only validates its commands.
         if (call.access().transaction().dryRun() != null) {
-            pubSub.checkChannel(call.length(1));
-            pubSub.checkPayload(call.length(2));
+            pubSub.checkChannelLength(call.length(1));
+            pubSub.checkPayloadLength(call.length(2));
             return;
         }
         if (deferredMessages > 0 || call.access().isInTransaction()) {
@@ -205,7 +206,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         }
         int receivers = dispatcher.publish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
         // As in Redis, a client that publishes to itself receives the message before the reply.
-        call.connection().appendMessages(call.reply());
+        call.connection().appendPushMessages(call.reply());
         call.reply().integer(receivers);
     }
 
@@ -214,14 +215,14 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
      * that could still be lost. Later messages are deferred too, which preserves the order.
      */
     private void publishAfterSync(RespCommandContext call, boolean sharded) {
-        long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().bytesFrom(1);
+        long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().totalLengthFrom(1);
         PubSubDispatcher.Prepared message =
-                dispatcher.prepare(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
+                dispatcher.preparePublish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         if (!heapBudget.tryReserveMore(bytes)) {
             throw heapBudget.overloadedError();
         }
-        LongConsumer send = position -> {
+        LongConsumer deferUntilSynced = position -> {
             deferredMessages++;
             loop.whenSynced(position, () -> {
                 deferredMessages--;
@@ -230,11 +231,11 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             });
         };
         if (call.access().isInTransaction()) {
-            call.access().transaction().afterCommit(send);
-            call.access().countPublished();
+            call.access().transaction().afterCommit(deferUntilSynced);
+            call.access().countPublishAsEffect();
         } else {
             // This message needs no sync of its own, but must queue behind the deferred ones.
-            send.accept(0);
+            deferUntilSynced.accept(0);
         }
         call.reply().integer(message.receivers());
     }
@@ -258,7 +259,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             call.accessFilter().require(call.argument(i));
             byte[] channel = call.arguments().bytes(i);
             reply.bulk(channel);
-            reply.integer(pubSub.subscriptions(channel, sharded));
+            reply.integer(pubSub.channelSubscriptionCount(channel, sharded));
         }
     }
 }

@@ -41,7 +41,7 @@ final class RespPushEncoder {
     void clear() {
         cachedMessage = null;
         cachedPattern = null;
-        encoded.shrinkTo(RETAINED_BYTES_MAX);
+        encoded.releaseIfLargerThan(RETAINED_BYTES_MAX);
     }
 
     private void write(PubSubMessage published, ChannelPattern matchedPattern) {
@@ -50,7 +50,7 @@ final class RespPushEncoder {
         byte[] channel = published.channel();
         byte[] payload = published.payload();
         long lengthMax = PREFIX_BYTES_MAX + 3L * (HEADER_BYTES_MAX + 2) + name.length + channel.length + payload.length;
-        long start = encoded.ensure(lengthMax, 0);
+        long start = encoded.ensureCapacity(lengthMax, 0);
         long position = RespText.putAscii(start, prefix(matchedPattern));
         if (includesPattern) {
             position = putBulk(position, name);

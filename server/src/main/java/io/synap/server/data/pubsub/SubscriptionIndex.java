@@ -51,7 +51,7 @@ final class SubscriptionIndex {
 
     private volatile long patternBytes;
     private volatile Listener listener = (_, _) -> {};
-    private volatile int subscriptions;
+    private volatile int subscriptionCount;
     /** The total weight of all local subscriptions, which is checked against {@link #subscriptionsMax}. */
     private long totalWeight;
 
@@ -79,11 +79,11 @@ final class SubscriptionIndex {
                     existing == null ? new PatternSubscribers(pattern, nextCreationOrder++) : existing;
             PubSubSubscription subscription = factory.create(subscribers);
             subscribers.add(subscription);
-            subscriptions++;
+            subscriptionCount++;
             totalWeight += remote ? 0 : weight(pattern);
             if (existing == null) {
                 put(subscribers);
-                recordChange(pattern, 1);
+                invalidateRoutesAndNotify(pattern, 1);
             }
             return subscription;
         }
@@ -98,22 +98,22 @@ final class SubscriptionIndex {
     void remove(PubSubSubscription subscription) {
         synchronized (lock) {
             // A remote subscription can stand for several subscribers, so reduce it to one first.
-            resize(subscription, 1);
-            subscriptions--;
+            setSubscriberCount(subscription, 1);
+            subscriptionCount--;
             totalWeight -= subscription.isRemote() ? 0 : weight(subscription.pattern());
             if (subscription.subscribers().remove(subscription)) {
                 ChannelPattern pattern = subscription.pattern();
                 removePattern(pattern);
-                recordChange(pattern, -1);
+                invalidateRoutesAndNotify(pattern, -1);
             }
         }
     }
 
     /** Sets the number of subscribers that a subscription represents. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
-    void resize(PubSubSubscription subscription, int size) {
+    void setSubscriberCount(PubSubSubscription subscription, int size) {
         synchronized (lock) {
-            subscriptions += size - subscription.subscriberCount;
+            subscriptionCount += size - subscription.subscriberCount;
             subscription.subscribers().adjustCount(size - subscription.subscriberCount);
             subscription.subscriberCount = size;
         }
@@ -158,7 +158,7 @@ final class SubscriptionIndex {
      * @param delta 1 if the pattern was added, -1 if it was removed
      */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
-    private void recordChange(ChannelPattern pattern, int delta) {
+    private void invalidateRoutesAndNotify(ChannelPattern pattern, int delta) {
         if (pattern.isExact()) {
             channelChanges.incrementAndGet(stripe(ChannelHash.of(pattern.bytes())));
         } else {
@@ -197,8 +197,8 @@ final class SubscriptionIndex {
      */
     CachedChannelSubscribers find(byte[] channel, int hash, boolean sharded) {
         // Read the counters first, so that a concurrent change marks the result as stale.
-        long patternsBefore = patternChanges;
-        long channelsBefore = channelChanges.get(stripe(hash));
+        long patternChangesBefore = patternChanges;
+        long channelChangesBefore = channelChanges.get(stripe(hash));
         String text = ChannelPattern.latin1(channel);
         List<PatternSubscribers> matches = new ArrayList<>();
         if (!sharded) {
@@ -211,7 +211,8 @@ final class SubscriptionIndex {
             matches.addFirst(exact);
         }
         PatternSubscribers[] patterns = matches.isEmpty() ? NO_SUBSCRIBERS : matches.toArray(NO_SUBSCRIBERS);
-        return new CachedChannelSubscribers(channel, sharded, hash, patterns, patternsBefore, channelsBefore);
+        return new CachedChannelSubscribers(
+                channel, sharded, hash, patterns, patternChangesBefore, channelChangesBefore);
     }
 
     boolean isCurrent(CachedChannelSubscribers channelSubscribers) {
@@ -220,11 +221,11 @@ final class SubscriptionIndex {
     }
 
     boolean isEmpty() {
-        return subscriptions == 0;
+        return subscriptionCount == 0;
     }
 
-    int subscriptions() {
-        return subscriptions;
+    int subscriptionCount() {
+        return subscriptionCount;
     }
 
     /** Returns the number of distinct glob and wildcard patterns. */
@@ -234,13 +235,13 @@ final class SubscriptionIndex {
 
     /** The subscriptions to a channel by its name; null if there are none. */
     @Nullable
-    PatternSubscribers ofChannel(byte[] channel, boolean sharded) {
+    PatternSubscribers subscribersOfChannel(byte[] channel, boolean sharded) {
         return (sharded ? shardChannels : channels).get(ChannelPattern.latin1(channel));
     }
 
     /** The subscriptions to exactly this pattern; null if there are none. */
     @Nullable
-    PatternSubscribers ofPattern(ChannelPattern pattern) {
+    PatternSubscribers subscribersOfPattern(ChannelPattern pattern) {
         synchronized (lock) {
             return get(pattern);
         }

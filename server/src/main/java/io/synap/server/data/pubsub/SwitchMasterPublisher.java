@@ -54,10 +54,10 @@ public final class SwitchMasterPublisher {
         announcedAddress =
                 RedisClusterAddress.host(leader) + " " + leader.ports().resp();
         if (!announcedAddress.equals(previousAddress)
-                && pubSub.subscriptions(CHANNEL, /* sharded= */ false) + pubSub.patternCount() > 0) {
+                && pubSub.channelSubscriptionCount(CHANNEL, /* sharded= */ false) + pubSub.patternCount() > 0) {
             byte[] payload = String.join(" ", masterName, previousAddress, announcedAddress)
                     .getBytes(StandardCharsets.UTF_8);
-            var _ = pubSub.publish(pubSub.serverNotification(
+            var _ = pubSub.publish(pubSub.createServerNotification(
                     CHANNEL, payload, PermissionDomain.PUBSUB, CHANNEL, /* keyMiss= */ false));
         }
     }

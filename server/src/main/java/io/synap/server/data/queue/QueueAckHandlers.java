@@ -176,7 +176,7 @@ final class QueueAckHandlers {
         addItem.accept(receipt.parse(receiptText));
         adapter.ensureLogCapacityForOperation();
         OperationOutcome outcome =
-                OperationOutcomes.checked(adapter.queueService().settle());
+                OperationOutcomes.checked(adapter.queueService().executeBatch());
         ErrorCode errorCode = outcome.itemError(0);
         if (errorCode != null) {
             throw new SynapException(errorCode);
@@ -200,6 +200,6 @@ final class QueueAckHandlers {
                 call.out(),
                 "receipt",
                 receipts,
-                OperationOutcomes.checked(adapter.queueService().settle()));
+                OperationOutcomes.checked(adapter.queueService().executeBatch()));
     }
 }

@@ -4,8 +4,8 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.QueueOperation.Mode;
-import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -42,15 +42,15 @@ final class QueueAdminHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add(QueueDescriptors.CREATE, this::create)
+        registry.add(QueueDescriptors.CREATE, this::createOrUpdate)
                 .add(QueueDescriptors.DELETE, this::delete)
-                .add(QueueDescriptors.LIST, this::list)
-                .add(QueueDescriptors.LEN, this::length)
+                .add(QueueDescriptors.LIST, this::listNames)
+                .add(QueueDescriptors.LEN, this::respondWithDepth)
                 .add(QueueDescriptors.STATS, this::stats)
                 .add(QueueDescriptors.PURGE, this::purge)
-                .add(QueueDescriptors.PAUSE, call -> pause(call, /* paused= */ true))
-                .add(QueueDescriptors.RESUME, call -> pause(call, /* paused= */ false))
-                .add(QueueDescriptors.PAGE_ROUTE, this::page)
+                .add(QueueDescriptors.PAUSE, call -> setPaused(call, /* paused= */ true))
+                .add(QueueDescriptors.RESUME, call -> setPaused(call, /* paused= */ false))
+                .add(QueueDescriptors.LIST_WITH_STATS_ROUTE, this::listWithStats)
                 .add(QueueDescriptors.CONFIGURE_ROUTE, this::configure)
                 .add(QueueDescriptors.UPDATE_ROUTE, this::update)
                 .add(QueueDescriptors.DESCRIBE_ROUTE, this::describe)
@@ -58,11 +58,12 @@ final class QueueAdminHandlers {
     }
 
     /** Creates a queue or changes its settings, which are either in {@code config} or top-level fields. */
-    private void create(CommandCall call) {
+    private void createOrUpdate(CommandCall call) {
         adapter.readQueue(call);
         JsonObjectReader payload = call.payload();
         JsonObjectReader settings = payload.has(QueueFields.CONFIG) ? payload.object(QueueFields.CONFIG) : payload;
-        boolean created = applySettings(settings, payload.flag(QueueFields.NX) ? Mode.CREATE : Mode.EITHER);
+        boolean created =
+                applySettings(settings, payload.flag(QueueFields.NX) ? ConfigureMode.CREATE : ConfigureMode.EITHER);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         writeName(out, "queue", adapter.queue);
         out.name("created").flag(created).endObject();
@@ -70,15 +71,15 @@ final class QueueAdminHandlers {
 
     /** Creates a queue or changes its settings, and responds with all settings. */
     private void configure(CommandCall call) {
-        configure(call, Mode.EITHER);
+        configure(call, ConfigureMode.EITHER);
     }
 
     /** Changes settings of an existing queue, and responds with all settings. */
     private void update(CommandCall call) {
-        configure(call, Mode.UPDATE);
+        configure(call, ConfigureMode.UPDATE);
     }
 
-    private void configure(CommandCall call, Mode mode) {
+    private void configure(CommandCall call, ConfigureMode mode) {
         adapter.readQueue(call);
         boolean created = applySettings(call.payload(), mode);
         call.created(created);
@@ -89,7 +90,7 @@ final class QueueAdminHandlers {
     }
 
     /** Creates or updates the queue as the mode allows (EITHER allows both), and returns whether it was created. */
-    private boolean applySettings(JsonObjectReader settings, Mode mode) {
+    private boolean applySettings(JsonObjectReader settings, ConfigureMode mode) {
         adapter.ensureLogCapacity(CONFIGURE_LOG_BYTES);
         OperationOutcome outcome =
                 adapter.queueService().configure(adapter.queue, mode, QueueSettingsJsonParser.read(settings));
@@ -121,23 +122,23 @@ final class QueueAdminHandlers {
     }
 
     private void purge(CommandCall call) {
-        String scope = call.arguments().textOrNull(QueueFields.SCOPE);
+        String scope = call.arguments().textOrNull(QueueFields.PURGE_SCOPE);
         purge(
                 call,
                 switch (scope) {
-                    case null -> Scope.READY;
-                    case "ready" -> Scope.READY;
-                    case "all" -> Scope.ALL;
-                    case "dead" -> Scope.DEAD;
+                    case null -> PurgeScope.READY;
+                    case "ready" -> PurgeScope.READY;
+                    case "all" -> PurgeScope.ALL;
+                    case "dead" -> PurgeScope.DEAD;
                     default -> throw JsonObjectReader.invalid("'scope' must be ready, all or dead");
                 });
     }
 
     private void purgeDeadLetters(CommandCall call) {
-        purge(call, Scope.DEAD);
+        purge(call, PurgeScope.DEAD);
     }
 
-    private void purge(CommandCall call, Scope scope) {
+    private void purge(CommandCall call, PurgeScope scope) {
         adapter.readQueue(call);
         adapter.ensureLogCapacity(0);
         long purged = OperationOutcomes.checked(adapter.queueService().purge(adapter.queue, scope))
@@ -146,17 +147,17 @@ final class QueueAdminHandlers {
         out.name("purged").number(purged).endObject();
     }
 
-    private void pause(CommandCall call, boolean paused) {
+    private void setPaused(CommandCall call, boolean paused) {
         // The command has no fields. Reading the payload makes the REST API refuse unknown ones.
         call.payload();
         adapter.readQueue(call);
         adapter.ensureLogCapacity(CONFIGURE_LOG_BYTES);
-        OperationOutcomes.checked(adapter.queueService().pause(adapter.queue, paused));
+        OperationOutcomes.checked(adapter.queueService().setPaused(adapter.queue, paused));
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("paused").flag(paused).endObject();
     }
 
-    private void length(CommandCall call) {
+    private void respondWithDepth(CommandCall call) {
         adapter.readQueue(call);
         call.out().beginObject().name("depth").number(adapter.stats().depth()).endObject();
     }
@@ -184,18 +185,18 @@ final class QueueAdminHandlers {
     }
 
     /** Lists queue names. The limit defaults to the maximum page size. */
-    private void list(CommandCall call) {
+    private void listNames(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits.listMax(), limits);
         ShardAccessor access = adapter.queueService().access();
         if (access.groups().servesAll()) {
-            List<byte[]> names = names(call, limit);
+            List<byte[]> names = localQueueNames(call, limit);
             writeNames(call, names, QueueListCursor.next(names, limit));
         } else {
             // Other shard groups hold some of the queues, so gather the names from all groups.
             QueueHandlerRegistry.QUEUES.respondWithNames(
                     call,
                     access,
-                    startAfter(call),
+                    readCursorName(call),
                     limit,
                     (names, cursor) ->
                             writeNames(call, names.stream().map(Bytes::toArray).toList(), cursor));
@@ -204,16 +205,16 @@ final class QueueAdminHandlers {
 
     private void writeNames(CommandCall call, List<byte[]> names, @Nullable String cursor) {
         ResultEncoder out = call.out().beginObject();
-        writeArray(out.name("queues"), names);
+        writeNameArray(out.name("queues"), names);
         List<byte[]> internal =
                 names.stream().filter(InternalQueues::isInternal).toList();
         if (!internal.isEmpty()) {
-            writeArray(out.name("internal"), internal);
+            writeNameArray(out.name("internal"), internal);
         }
         out.name("cursor").any(cursor).endObject();
     }
 
-    private void writeArray(ResultEncoder out, List<byte[]> names) {
+    private void writeNameArray(ResultEncoder out, List<byte[]> names) {
         out.beginArray();
         for (byte[] name : names) {
             nameBuffer.set(name);
@@ -229,26 +230,26 @@ final class QueueAdminHandlers {
     }
 
     /** Lists queues with their statistics. */
-    private void page(CommandCall call) {
+    private void listWithStats(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits);
         ShardAccessor access = adapter.queueService().access();
         if (!access.groups().servesAll()) {
-            QueueHandlerRegistry.QUEUES.respondWithPage(call, access, startAfter(call), limit);
+            QueueHandlerRegistry.QUEUES.respondWithPage(call, access, readCursorName(call), limit);
             return;
         }
-        List<byte[]> names = names(call, limit);
+        List<byte[]> names = localQueueNames(call, limit);
         ListPagination.begin(call);
         call.defer(new QueueListWriter(adapter, names, limit));
     }
 
-    private static @Nullable Bytes startAfter(CommandCall call) {
+    private static @Nullable Bytes readCursorName(CommandCall call) {
         byte[] name = QueueListCursor.read(call.arguments().textOrNull(CommonCommandFields.CURSOR));
         return name == null ? null : Bytes.of(name);
     }
 
-    private List<byte[]> names(CommandCall call, int limit) {
+    private List<byte[]> localQueueNames(CommandCall call, int limit) {
         return adapter.queueService()
-                .names(
+                .listNames(
                         QueueListCursor.read(call.arguments().textOrNull(CommonCommandFields.CURSOR)),
                         limit,
                         call.accessFilter().filter());

@@ -84,12 +84,13 @@ final class QueueDeadLetterHandlers {
     private void show(CommandCall call, boolean onlyDead) {
         adapter.readQueue(call);
         QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
-                call.arguments().textOrNull(QueueFields.TYPE), QueuePayloadJsonCodec.Form.TEXT);
+                call.arguments().textOrNull(QueueFields.RESPONSE_PAYLOAD_FORMAT), QueuePayloadJsonCodec.Form.TEXT);
         // Read the message ID from the second path variable, or from either field.
         call.name(1, messageIdText, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
         QueueMessageCopyBuffer copies = adapter.receiver().messages();
         if (!adapter.queueService()
-                        .message(adapter.queue, receipt.parse(messageIdText).id(), copies)
+                        .visitMessage(
+                                adapter.queue, receipt.parse(messageIdText).id(), copies)
                 || (onlyDead && QueueMessageBlock.state(copies.message(0)) != QueueMessageState.DEAD)) {
             copies.clear();
             throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
@@ -119,7 +120,7 @@ final class QueueDeadLetterHandlers {
         // The requester is notified when the redrive ends.
         OperationRequester requester = call.checkedRequester();
         adapter.ensureLogCapacity(REDRIVE_LOG_BYTES);
-        OperationOutcome outcome = OperationOutcomes.checked(queueService.redriveMatching(
+        OperationOutcome outcome = OperationOutcomes.checked(queueService.startRedriveMatching(
                 adapter.queue,
                 letterPredicate.reason(),
                 errorFilter.set(letterPredicate.error()),
@@ -152,7 +153,7 @@ final class QueueDeadLetterHandlers {
         adapter.readQueue(call);
         adapter.ensureLogCapacity(0);
         OperationOutcome outcome =
-                OperationOutcomes.checked(adapter.queueService().endRedrive(adapter.queue));
+                OperationOutcomes.checked(adapter.queueService().stopRedrives(adapter.queue));
         call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
     }
 

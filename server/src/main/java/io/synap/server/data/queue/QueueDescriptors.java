@@ -29,7 +29,6 @@ import static io.synap.server.core.command.DeliveryFields.RELEASE;
 import static io.synap.server.data.queue.QueueFields.COMPATIBLE_SETTINGS;
 import static io.synap.server.data.queue.QueueFields.CONSUMER_ID;
 import static io.synap.server.data.queue.QueueFields.DELAY_MS;
-import static io.synap.server.data.queue.QueueFields.DELIVERIES;
 import static io.synap.server.data.queue.QueueFields.IDS;
 import static io.synap.server.data.queue.QueueFields.LEASE;
 import static io.synap.server.data.queue.QueueFields.MESSAGE_ID;
@@ -38,11 +37,12 @@ import static io.synap.server.data.queue.QueueFields.NEW_MESSAGE;
 import static io.synap.server.data.queue.QueueFields.QUEUE;
 import static io.synap.server.data.queue.QueueFields.QUEUE_SETTINGS;
 import static io.synap.server.data.queue.QueueFields.QUEUE_STATS;
+import static io.synap.server.data.queue.QueueFields.RECEIPT_ARGUMENTS;
 import static io.synap.server.data.queue.QueueFields.RECEIVED_MESSAGE;
 import static io.synap.server.data.queue.QueueFields.RECEIVE_COUNT_MAX;
 import static io.synap.server.data.queue.QueueFields.REQUEUE;
+import static io.synap.server.data.queue.QueueFields.RESPONSE_PAYLOAD_FORMAT;
 import static io.synap.server.data.queue.QueueFields.SETTINGS;
-import static io.synap.server.data.queue.QueueFields.TYPE;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
@@ -70,8 +70,8 @@ public final class QueueDescriptors {
     static final CommandRoute CONSUME_ROUTE = CommandRoute.get("/queue/{queue}/consume/{consumer}")
             .compatible()
             .mutating()
-            .about("Receive one message with its payload as bytes; all fields are null if there is none.")
-            .query(optional(CommonCommandFields.WAIT_MS), LEASE, optional(NO_ACK, TYPE))
+            .withSummary("Receive one message with its payload as bytes; all fields are null if there is none.")
+            .query(optional(CommonCommandFields.WAIT_MS), LEASE, optional(NO_ACK, RESPONSE_PAYLOAD_FORMAT))
             .returns(
                     MESSAGE_ID.orNull(),
                     field(
@@ -92,215 +92,223 @@ public final class QueueDescriptors {
                             QueueFields.LEASE_DEADLINE_MS.orNull()));
 
     static final CommandRoute CONFIGURE_ROUTE = CommandRoute.put("/api/v1/queues/{queue}")
-            .about("Create a queue, or change some of its settings.")
+            .withSummary("Create a queue, or change some of its settings.")
             .requestBody(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
             .returns(QueueFields.CONFIGURED_QUEUE);
 
     static final CommandRoute UPDATE_ROUTE = CommandRoute.patch("/api/v1/queues/{queue}")
-            .about("Change some settings of a queue that exists.")
+            .withSummary("Change some settings of a queue that exists.")
             .requestBody(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
             .returns(QueueFields.CONFIGURED_QUEUE);
 
     static final CommandRoute DESCRIBE_ROUTE = CommandRoute.get("/api/v1/queues/{queue}")
-            .about("Return the settings and statistics of a queue.")
+            .withSummary("Return the settings and statistics of a queue.")
             .returns(NAME, SETTINGS, field("stats", QUEUE_STATS, "The statistics of the queue."), optional(INTERNAL));
 
-    static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/queues")
-            .about("List queues with their statistics in pages.")
+    static final CommandRoute LIST_WITH_STATS_ROUTE = CommandRoute.get("/api/v1/queues")
+            .withSummary("List queues with their statistics in pages.")
             .returns(pageOf(QueueFields.QUEUE_SUMMARY, "The queues."));
 
     static final CommandRoute PURGE_DEAD_ROUTE = CommandRoute.delete("/api/v1/queues/{queue}/dead-letters")
-            .about("Remove all dead letters.")
+            .withSummary("Remove all dead letters.")
             .query(FieldSchema.NONE);
 
     static final CommandRoute REMOVE_DEAD_ROUTE = CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/{id}")
-            .status(204)
-            .about("Remove a dead letter.")
+            .withStatus(204)
+            .withSummary("Remove a dead letter.")
             .query(FieldSchema.NONE);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.QUEUE);
     private static final CommandGroup ON_QUEUE =
-            ALL.of(ResourceKind.QUEUE, QUEUE).withDefaults(command -> command.pathVariables(QueueFields.ID));
+            ALL.onResource(ResourceKind.QUEUE, QUEUE).withDefaults(command -> command.pathVariables(QueueFields.ID));
 
     /** The commands that read a queue without consuming from it, and so need only the INSPECT permission. */
     private static final CommandGroup INSPECT = ON_QUEUE.withDefaults(command -> command.needs(Permission.INSPECT));
     /** The commands that act on a delivery: ack, nack, reject and extend. */
-    private static final CommandGroup SETTLING = ON_QUEUE.withDefaults(command ->
-            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).returns(optional(SUCCESS, ITEM_RESULTS)));
+    private static final CommandGroup ON_DELIVERY = ON_QUEUE.withDefaults(command -> command.needs(Permission.READ)
+            .withRetrySafety(RetrySafety.IN_SESSION)
+            .returns(optional(SUCCESS, ITEM_RESULTS)));
 
     static final CommandSpec PUBLISH = ON_QUEUE.write("queue.publish", "Adds a message to a queue.")
             .takes(NEW_MESSAGE)
             .returns(QueueFields.PUBLISHED_MESSAGE)
-            .retried(RetrySafety.IN_SESSION)
+            .withRetrySafety(RetrySafety.IN_SESSION)
             .redis("QPUBLISH", -3, KeySpec.ONE, RedisCommandFlag.DENYOOM, FAST)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/messages")
-                    .status(201)
-                    .about("Publish a message, or a batch of messages atomically.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/messages")
+                    .withStatus(201)
+                    .withSummary("Publish a message, or a batch of messages atomically.")
                     .requestBody(NEW_MESSAGE, optional(QueueFields.MESSAGES))
                     .returns(optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES)))
-            .at(CommandRoute.post("/queue/{queue}/publish")
+            .route(CommandRoute.post("/queue/{queue}/publish")
                     .compatible()
                     .requestBody(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
     static final CommandSpec MPUBLISH = ON_QUEUE.write("queue.mpublish", "Adds several messages to a queue atomically.")
             .takes(QueueFields.MESSAGES, optional(QueueFields.PAYLOAD_TYPE))
             .returns(QueueFields.PUBLISHED_MESSAGES)
-            .retried(RetrySafety.IN_SESSION)
+            .withRetrySafety(RetrySafety.IN_SESSION)
             .redis("QMPUBLISH", -5, KeySpec.ONE, RedisCommandFlag.DENYOOM)
-            .countedAs("publish");
+            .withMetricLabel("publish");
     static final CommandSpec RECEIVE = ON_QUEUE.write(
                     "queue.receive", "Delivers messages under a lease, with optional long polling.")
-            .takes(optional(RECEIVE_COUNT_MAX, CONSUMER, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
+            .takes(
+                    optional(RECEIVE_COUNT_MAX, CONSUMER, CommonCommandFields.WAIT_MS, NO_ACK, RESPONSE_PAYLOAD_FORMAT),
+                    LEASE)
             .returns(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
             .needs(Permission.READ)
             .redis("QRECEIVE", -3, KeySpec.ONE, RedisCommandFlag.BLOCKING)
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/receive")
-                    .about("Receive messages with a lease, and wait for them with wait_ms.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/receive")
+                    .withSummary("Receive messages with a lease, and wait for them with wait_ms.")
                     .requestBody(
                             optional(CONSUMER, CONSUMER_ID, RECEIVE_COUNT_MAX),
                             LEASE,
-                            optional(CommonCommandFields.WAIT_MS, NO_ACK, TYPE)));
+                            optional(CommonCommandFields.WAIT_MS, NO_ACK, RESPONSE_PAYLOAD_FORMAT)));
     static final CommandSpec CONSUME = ON_QUEUE.write(
                     "queue.consume", "Delivers one message, in the form of the hivellm/synap-compatible API.")
-            .takes(optional(CONSUMER_ID, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
+            .takes(optional(CONSUMER_ID, CommonCommandFields.WAIT_MS, NO_ACK, RESPONSE_PAYLOAD_FORMAT), LEASE)
             .returns(field("message", anyOf(RECEIVED_MESSAGE, JsonType.NULL), "The message; null if there is none."))
             .needs(Permission.READ)
             .redis("QCONSUME", 3, KeySpec.ONE)
-            .countedAs("receive")
+            .withMetricLabel("receive")
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-            .at(CONSUME_ROUTE);
+            .route(CONSUME_ROUTE);
     static final CommandSpec SUBSCRIBE = ON_QUEUE.write("queue.subscribe", "Subscribes to the messages of a queue.")
             .needs(Permission.READ)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
     static final CommandSpec UNSUBSCRIBE = INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.")
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
-    static final CommandSpec ACK = SETTLING.write("queue.ack", "Acknowledges deliveries, which removes their messages.")
-            .takes(DELIVERIES)
+    static final CommandSpec ACK = ON_DELIVERY
+            .write("queue.ack", "Acknowledges deliveries, which removes their messages.")
+            .takes(RECEIPT_ARGUMENTS)
             .redis("QACK", -3, KeySpec.ONE, FAST)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/ack")
-                    .about("Acknowledge a message by its receipt, or by its ID for the current delivery.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/ack")
+                    .withSummary("Acknowledge a message by its receipt, or by its ID for the current delivery.")
                     .requestBody(FieldSchema.NONE)
                     .returns(SUCCESS))
-            .at(CommandRoute.post("/api/v1/queues/{queue}/ack")
-                    .about("Acknowledge several messages.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/ack")
+                    .withSummary("Acknowledge several messages.")
                     .requestBody(RECEIPTS)
                     .returns(ITEM_RESULTS))
-            .at(CommandRoute.post("/queue/{queue}/ack")
+            .route(CommandRoute.post("/queue/{queue}/ack")
                     .compatible()
-                    .about("Acknowledge a message.")
+                    .withSummary("Acknowledge a message.")
                     .requestBody(optional(MESSAGE_ID, RECEIPT, RECEIPTS)));
-    static final CommandSpec NACK = SETTLING.write(
-                    "queue.nack", "Returns messages to the queue, at once or after a delay.")
-            .takes(DELIVERIES, optional(DELAY_MS, QueueFields.DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
+    static final CommandSpec NACK = ON_DELIVERY
+            .write("queue.nack", "Returns messages to the queue, at once or after a delay.")
+            .takes(
+                    RECEIPT_ARGUMENTS,
+                    optional(DELAY_MS, QueueFields.DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
             .redis("QNACK", -3, KeySpec.ONE)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/nack")
-                    .about("Return a message to the queue: at once, after a delay, or with backoff.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/nack")
+                    .withSummary("Return a message to the queue: at once, after a delay, or with backoff.")
                     .requestBody(optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
                     .returns(SUCCESS))
-            .at(CommandRoute.post("/api/v1/queues/{queue}/nack")
-                    .about("Return several messages to the queue.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/nack")
+                    .withSummary("Return several messages to the queue.")
                     .requestBody(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
                     .returns(ITEM_RESULTS))
-            .at(CommandRoute.post("/queue/{queue}/nack")
+            .route(CommandRoute.post("/queue/{queue}/nack")
                     .compatible()
-                    .about("Return a message to the queue, or with requeue=false turn it into a dead letter.")
+                    .withSummary("Return a message to the queue, or with requeue=false turn it into a dead letter.")
                     .requestBody(optional(MESSAGE_ID, RECEIPT, RECEIPTS, REQUEUE, DELAY_MS, BACKOFF, DELIVERY_ERROR)));
-    static final CommandSpec REJECT = SETTLING.write("queue.reject", "Turns messages into dead letters.")
-            .takes(DELIVERIES, optional(DELIVERY_ERROR))
+    static final CommandSpec REJECT = ON_DELIVERY
+            .write("queue.reject", "Turns messages into dead letters.")
+            .takes(RECEIPT_ARGUMENTS, optional(DELIVERY_ERROR))
             .redis("QREJECT", -3, KeySpec.ONE)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/reject")
-                    .about("Turn a message into a dead letter.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/reject")
+                    .withSummary("Turn a message into a dead letter.")
                     .requestBody(optional(DELIVERY_ERROR))
                     .returns(SUCCESS))
-            .at(CommandRoute.post("/api/v1/queues/{queue}/reject")
-                    .about("Turn several messages into dead letters.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/reject")
+                    .withSummary("Turn several messages into dead letters.")
                     .requestBody(RECEIPTS, optional(DELIVERY_ERROR))
                     .returns(ITEM_RESULTS));
-    static final CommandSpec EXTEND = SETTLING.write("queue.extend", "Extends the leases of deliveries.")
-            .takes(DELIVERIES, LEASE, optional(QueueFields.KEEP_LONGER))
+    static final CommandSpec EXTEND = ON_DELIVERY
+            .write("queue.extend", "Extends the leases of deliveries.")
+            .takes(RECEIPT_ARGUMENTS, LEASE, optional(QueueFields.KEEP_LONGER))
             .redis("QEXTEND", -4, KeySpec.ONE, FAST)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/extend")
-                    .about("Set a new lease, which starts now.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/extend")
+                    .withSummary("Set a new lease, which starts now.")
                     .requestBody(LEASE, optional(QueueFields.KEEP_LONGER))
                     .returns(SUCCESS))
-            .at(CommandRoute.post("/api/v1/queues/{queue}/extend")
-                    .about("Set new leases, which start now.")
+            .route(CommandRoute.post("/api/v1/queues/{queue}/extend")
+                    .withSummary("Set new leases, which start now.")
                     .requestBody(RECEIPTS, LEASE)
                     .returns(ITEM_RESULTS));
     static final CommandSpec PEEK = INSPECT.read("queue.peek", "Returns a message without receiving it.")
-            .takes(MESSAGE_ID, optional(TYPE))
+            .takes(MESSAGE_ID, optional(RESPONSE_PAYLOAD_FORMAT))
             .returns(QueueFields.STORED_MESSAGE)
-            .at(CommandRoute.get("/api/v1/queues/{queue}/messages/{id}")
-                    .about("Return a message in any state without receiving it.")
-                    .query(optional(TYPE)));
+            .route(CommandRoute.get("/api/v1/queues/{queue}/messages/{id}")
+                    .withSummary("Return a message in any state without receiving it.")
+                    .query(optional(RESPONSE_PAYLOAD_FORMAT)));
     static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
             .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueFields.CONFIG, QueueFields.NX, NAME))
             .returns(SUCCESS, QUEUE, CommonCommandFields.CREATED)
-            .retried(RetrySafety.FREELY)
+            .withRetrySafety(RetrySafety.FREELY)
             .redis("QCREATE", -2, KeySpec.ONE, RedisCommandFlag.DENYOOM)
-            .at(CONFIGURE_ROUTE)
-            .at(UPDATE_ROUTE)
-            .at(CommandRoute.post("/queue/{queue}").compatible());
+            .route(CONFIGURE_ROUTE)
+            .route(UPDATE_ROUTE)
+            .route(CommandRoute.post("/queue/{queue}").compatible());
     static final CommandSpec MESSAGES = INSPECT.read(
                     "queue.messages", "Lists the messages of a queue without receiving them.")
             .takes(optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
             .returns(QueueFields.LISTED_MESSAGES, CommonCommandFields.PAGE_METADATA)
-            .at(CommandRoute.get("/api/v1/queues/{queue}/messages")
-                    .about("Lists messages without receiving them, the oldest first."));
+            .route(CommandRoute.get("/api/v1/queues/{queue}/messages")
+                    .withSummary("Lists messages without receiving them, the oldest first."));
     static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the queue depth, without dead letters.")
             .returns(QueueFields.DEPTH)
             .redis("QLEN", 2, KeySpec.ONE, FAST);
     static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the statistics and the settings of a queue.")
             .returns(QUEUE_STATS, SETTINGS, optional(INTERNAL))
             .redis("QSTATS", 2, KeySpec.ONE)
-            .at(DESCRIBE_ROUTE)
-            .at(CommandRoute.get("/api/v1/queues/{queue}/stats").superseded())
-            .at(CommandRoute.get("/queue/{queue}/stats").compatible());
+            .route(DESCRIBE_ROUTE)
+            .route(CommandRoute.get("/api/v1/queues/{queue}/stats").superseded())
+            .route(CommandRoute.get("/queue/{queue}/stats").compatible());
     static final CommandSpec LIST = ALL.read("queue.list", "Lists queues by name.")
             .takes(CommonCommandFields.PAGING)
             .needs(Permission.INSPECT)
             .returns(array("queues", STRING, "The names of the queues."), optional(INTERNAL_NAMES), NEXT_CURSOR)
             .redis("QLIST", -1, KeySpec.NONE)
-            .at(PAGE_ROUTE)
-            .at(CommandRoute.get("/queue/list").compatible());
+            .route(LIST_WITH_STATS_ROUTE)
+            .route(CommandRoute.get("/queue/list").compatible());
     static final CommandSpec PURGE = ON_QUEUE.write("queue.purge", "Removes the messages of a queue.")
-            .takes(optional(QueueFields.SCOPE))
+            .takes(optional(QueueFields.PURGE_SCOPE))
             .returns(SUCCESS, DeliveryFields.PURGED)
             .redis("QPURGE", -2, KeySpec.ONE)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/purge")
-                    .about("Remove messages: those that wait for delivery, all, or the dead letters."))
-            .at(PURGE_DEAD_ROUTE)
-            .at(CommandRoute.post("/queue/{queue}/purge").compatible());
+            .route(CommandRoute.post("/api/v1/queues/{queue}/purge")
+                    .withSummary("Remove messages: those that wait for delivery, all, or the dead letters."))
+            .route(PURGE_DEAD_ROUTE)
+            .route(CommandRoute.post("/queue/{queue}/purge").compatible());
     static final CommandSpec DELETE = ON_QUEUE.configure("queue.delete", "Removes a queue with its messages.")
             .takes(optional(DeliveryFields.FORCE))
             .returns(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
             .redis("QDELETE", 2, KeySpec.ONE)
-            .at(CommandRoute.delete("/api/v1/queues/{queue}").status(204))
-            .at(CommandRoute.delete("/queue/{queue}").compatible());
+            .route(CommandRoute.delete("/api/v1/queues/{queue}").withStatus(204))
+            .route(CommandRoute.delete("/queue/{queue}").compatible());
     static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Pauses the delivery of messages.")
             .returns(SUCCESS, QueueFields.PAUSED)
-            .retried(RetrySafety.FREELY)
+            .withRetrySafety(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/pause"));
+            .route(CommandRoute.post("/api/v1/queues/{queue}/pause"));
     static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Resumes the delivery of messages.")
             .returns(SUCCESS, QueueFields.PAUSED)
-            .retried(RetrySafety.FREELY)
+            .withRetrySafety(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/resume"));
+            .route(CommandRoute.post("/api/v1/queues/{queue}/resume"));
     static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
             .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
             .returns(QueueFields.LISTED_MESSAGES, CommonCommandFields.PAGE_METADATA)
             .redis("QDEAD", -2, KeySpec.ONE)
-            .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters")
-                    .about("Lists the dead letters of a queue, the oldest first."));
+            .route(CommandRoute.get("/api/v1/queues/{queue}/dead-letters")
+                    .withSummary("Lists the dead letters of a queue, the oldest first."));
     static final CommandSpec DEADGET = INSPECT.read("queue.deadget", "Returns a dead letter with its history.")
-            .takes(MESSAGE_ID, optional(TYPE))
+            .takes(MESSAGE_ID, optional(RESPONSE_PAYLOAD_FORMAT))
             .returns(QueueFields.STORED_MESSAGE)
             .redis("QDEADGET", 3, KeySpec.ONE)
-            .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/{id}")
-                    .about("Return a dead letter with its payload and history.")
-                    .query(optional(TYPE)));
+            .route(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/{id}")
+                    .withSummary("Return a dead letter with its payload and history.")
+                    .query(optional(RESPONSE_PAYLOAD_FORMAT)));
     static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Redrives dead letters.")
             .rateLimitedAs(RateLimitClass.EXPENSIVE)
             .takes(optional(IDS), DeliveryFields.DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
@@ -309,21 +317,21 @@ public final class QueueDescriptors {
                     integer("redriven_at_once", "The number of dead letters redriven before the response."),
                     DeliveryFields.REDRIVE_STATE))
             .redis("QREDRIVE", -2, KeySpec.ONE)
-            .at(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")
-                    .about("Redrive dead letters: some by ID, or all that match."));
+            .route(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")
+                    .withSummary("Redrive dead letters: some by ID, or all that match."));
     static final CommandSpec REDRIVESTATE = INSPECT.read("queue.redrivestate", "Returns the progress of a redrive.")
             .returns(DeliveryFields.REDRIVE_STATE)
-            .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/redrive"));
+            .route(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops a redrive.")
             .returns(flag("stopped", "Whether a redrive was running."))
-            .retried(RetrySafety.FREELY)
-            .at(CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
+            .withRetrySafety(RetrySafety.FREELY)
+            .route(CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REMOVE = ON_QUEUE.write("queue.remove", "Removes messages by id.")
             .takes(optional(MESSAGE_ID, IDS))
             .returns(optional(SUCCESS, DeliveryFields.RESULTS))
             .redis("QREMOVE", -3, KeySpec.ONE)
-            .countedAs("purge")
-            .at(REMOVE_DEAD_ROUTE);
+            .withMetricLabel("purge")
+            .route(REMOVE_DEAD_ROUTE);
 
     private QueueDescriptors() {}
 }

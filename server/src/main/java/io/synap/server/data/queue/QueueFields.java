@@ -61,7 +61,7 @@ final class QueueFields {
     static final Field MESSAGE_ID = string("message_id", "The id of the message: 1, 2, 3, … in each queue.");
     static final Field RECEIVE_COUNT_MAX = integer("max", "The maximum number of messages to receive; 1 by default.")
             .atLeast(1);
-    static final Field TYPE =
+    static final Field RESPONSE_PAYLOAD_FORMAT =
             string("type", "The form of payloads in the response.").oneOf("text", "bytes", "base64", "json");
     static final Field LEASE_MS = setting(
             QueueSetting.LEASE_MILLIS, "lease_ms", "How long the consumer has until the delivery counts as failed.");
@@ -110,13 +110,14 @@ final class QueueFields {
     static final Field NX = flag("nx", "Fail if the queue exists.");
     static final Field NAME = QUEUE.named("name");
     static final Field PREVIEW = flag("preview", "Add the start of each payload.");
-    static final Field SCOPE =
+    static final Field PURGE_SCOPE =
             string("scope", "Which messages to remove; ready by default.").oneOf("ready", "all", "dead");
     static final Field IDS = array("ids", STRING, "The ids of the dead letters, instead of a filter.");
     static final Field SUBSCRIPTION_PREFETCH = integer(
                     "prefetch", "The maximum number of unacknowledged messages of the subscription.")
             .range(1, 10_000);
-    static final Field BATCH = integer("batch", "The maximum number of messages in one event; 1 by default.")
+    static final Field SUBSCRIPTION_BATCH_SIZE = integer(
+                    "batch", "The maximum number of messages in one event; 1 by default.")
             .range(1, 10_000);
 
     // Response fields.
@@ -137,8 +138,8 @@ final class QueueFields {
     private static final Field OLDEST_READY_AGE_MS = integer(
                     "oldest_ready_age_ms", "The age of the oldest message that can be received.")
             .orNull();
-    private static final Field PUBLISHED = counter("published");
-    private static final Field ACKED = counter("acked");
+    private static final Field PUBLISHED_COUNT = counter("published");
+    private static final Field ACKED_COUNT = counter("acked");
 
     // Objects, and groups of fields.
     static final FieldSchema NEW_MESSAGE = type(
@@ -160,7 +161,7 @@ final class QueueFields {
             NEW_MESSAGE,
             "Several messages, each with its own options. All other top-level fields except type are then ignored.");
     static final FieldSchema LEASE = optional(LEASE_MS, ACK_DEADLINE_SECS);
-    static final FieldSchema DELIVERIES =
+    static final FieldSchema RECEIPT_ARGUMENTS =
             optional(RECEIPT, RECEIPTS, IDS.about("The same as receipts.").superseded());
     static final FieldSchema QUEUE_SETTINGS = type(
             "QueueSettings",
@@ -181,9 +182,11 @@ final class QueueFields {
             PAUSED);
     static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
     static final FieldSchema SUBSCRIPTION_QUERY = FieldSchema.of(
-            optional(CONSUMER, CONSUMER_ID, SUBSCRIPTION_PREFETCH, BATCH), LEASE, optional(NO_ACK, TYPE));
-    static final FieldSchema COMPATIBLE_SUBSCRIPTION_QUERY =
-            FieldSchema.of(optional(SUBSCRIPTION_PREFETCH, BATCH), LEASE, optional(TYPE));
+            optional(CONSUMER, CONSUMER_ID, SUBSCRIPTION_PREFETCH, SUBSCRIPTION_BATCH_SIZE),
+            LEASE,
+            optional(NO_ACK, RESPONSE_PAYLOAD_FORMAT));
+    static final FieldSchema COMPATIBLE_SUBSCRIPTION_QUERY = FieldSchema.of(
+            optional(SUBSCRIPTION_PREFETCH, SUBSCRIPTION_BATCH_SIZE), LEASE, optional(RESPONSE_PAYLOAD_FORMAT));
     static final FieldSchema PUBLISHED_MESSAGE = type(
             "PublishedMessage",
             MESSAGE_ID,
@@ -260,10 +263,10 @@ final class QueueFields {
             integer("bytes", "The size of the messages."),
             OLDEST_READY_AGE_MS,
             array("ready_by_priority", INTEGER, "The number of ready messages for each priority from 0 to 9."),
-            PUBLISHED,
+            PUBLISHED_COUNT,
             counter("deduplicated"),
             counter("consumed"),
-            ACKED,
+            ACKED_COUNT,
             counter("nacked"),
             counter("rejected"),
             counter("leases_expired"),
@@ -284,8 +287,8 @@ final class QueueFields {
             IN_FLIGHT,
             DeliveryFields.DEAD_LETTERS,
             OLDEST_READY_AGE_MS,
-            PUBLISHED,
-            ACKED,
+            PUBLISHED_COUNT,
+            ACKED_COUNT,
             PAUSED,
             optional(DeliveryFields.INTERNAL));
 

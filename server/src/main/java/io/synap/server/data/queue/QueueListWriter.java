@@ -66,7 +66,7 @@ final class QueueListWriter implements SlicedReplyWriter {
         return new ScatterGatherListing(
                 "list queues",
                 (shard, after, countMax) ->
-                        ScatterGatherListing.first(shard.queues().after(after), Queue::name, countMax),
+                        ScatterGatherListing.first(shard.queues().queuesAfter(after), Queue::name, countMax),
                 (access, name, out) -> {
                     Queue queue = access.lockedShard().queues().find(name.address(), name.length());
                     if (queue == null) {

@@ -47,7 +47,7 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
         count = 0;
         usedBytes = 0;
         payloadBytes = 0;
-        buffer.shrinkTo(RETAINED_BYTES_MAX);
+        buffer.releaseIfLargerThan(RETAINED_BYTES_MAX);
     }
 
     /** Copies a message; called under the shard's lock. */
@@ -68,7 +68,7 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
             // One more byte shows whether the preview ends within a character.
             int length = Math.min(QueueMessageBlock.payloadLength(message), PREVIEW_BYTES_MAX + 1);
             copy(message, 0);
-            long base = buffer.ensure(usedBytes + length, usedBytes);
+            long base = buffer.ensureCapacity(usedBytes + length, usedBytes);
             QueueMessageBlock.copyPayload(message, 0, length, base + usedBytes);
             usedBytes += length;
         };
@@ -89,7 +89,7 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
         }
         // The payload is the last part of the block, so its offset is the length of all other parts.
         long length = QueueMessageBlock.payload(message) - message + payloadLength;
-        long base = buffer.ensure(usedBytes + length, usedBytes);
+        long base = buffer.ensureCapacity(usedBytes + length, usedBytes);
         RawMemory.copy(message, base + usedBytes, length);
         offsets[count++] = usedBytes;
         usedBytes += length;

@@ -111,7 +111,7 @@ final class QueueMessageJsonWriter {
 
     void writeHistory(ResultEncoder out, long message) {
         out.name("history").beginArray();
-        QueueMessageBlock.history(
+        QueueMessageBlock.visitHistory(
                 message,
                 (event, atMillis, delivery) -> out.beginObject()
                         .name("event")
@@ -158,7 +158,7 @@ final class QueueMessageJsonWriter {
     private static void writeHeaders(ResultEncoder out, long message) {
         int[] binaryCount = new int[1];
         out.name("headers").beginObject();
-        QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> {
+        QueueMessageBlock.visitHeaders(message, (name, nameLength, value, valueLength) -> {
             if (Utf8.isValid(name, nameLength) && Utf8.isValid(value, valueLength)) {
                 out.name(name, nameLength).text(value, valueLength);
             } else {
@@ -170,7 +170,7 @@ final class QueueMessageJsonWriter {
             return;
         }
         out.name(out.isBinary() ? "headers_bytes" : "headers_base64").beginArray();
-        QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> {
+        QueueMessageBlock.visitHeaders(message, (name, nameLength, value, valueLength) -> {
             if (!Utf8.isValid(name, nameLength) || !Utf8.isValid(value, valueLength)) {
                 out.beginArray()
                         .bytes(name, nameLength)

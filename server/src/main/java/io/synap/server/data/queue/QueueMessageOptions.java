@@ -53,7 +53,7 @@ public final class QueueMessageOptions {
     public QueueMessageOptions addHeader(NativeRange name, NativeRange value) {
         long length = (long) headersLength + HEADER_LENGTH_PREFIXES_BYTES + name.length() + value.length();
         QueueArgumentValidator.check(length <= QueueLimits.HEADERS_BYTES_MAX, "the headers are too long");
-        long address = headers.ensure(length, headersLength) + headersLength;
+        long address = headers.ensureCapacity(length, headersLength) + headersLength;
         address = putText(address, name);
         putText(address, value);
         headersLength = (int) length;

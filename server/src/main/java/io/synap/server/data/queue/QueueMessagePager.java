@@ -19,7 +19,7 @@ public final class QueueMessagePager {
     public static long deadLetters(
             QueueService queueService, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer buffer) {
         return read(
-                (from, count) -> queueService.deadLetters(queue, from, (int) count, buffer.withPreviews()),
+                (from, count) -> queueService.visitDeadLetters(queue, from, (int) count, buffer.withPreviews()),
                 cursor,
                 countMax,
                 buffer);
@@ -29,7 +29,7 @@ public final class QueueMessagePager {
     public static long messages(
             QueueService queueService, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer buffer) {
         return read(
-                (from, count) -> queueService.messages(queue, from, (int) count, buffer.withPreviews()),
+                (from, count) -> queueService.visitMessages(queue, from, (int) count, buffer.withPreviews()),
                 cursor,
                 countMax,
                 buffer);

@@ -28,7 +28,7 @@ public final class QueueMetrics implements MetricSource {
 
     public QueueMetrics(DataNode node, BoundedLabelValues queueLabels) {
         this.node = node;
-        this.access = node.newAccessForMetrics();
+        this.access = node.newMetricsAccessor();
         this.queueLabels = queueLabels;
     }
 
@@ -70,7 +70,7 @@ public final class QueueMetrics implements MetricSource {
     }
 
     private void forEachQueue(Consumer<QueueStatsSnapshot> action) {
-        access.tick();
+        access.refreshClockAndBudget();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             byte @Nullable [] after = null;
             List<QueueStatsSnapshot> page;
@@ -85,7 +85,7 @@ public final class QueueMetrics implements MetricSource {
     private List<QueueStatsSnapshot> page(int shard, byte @Nullable [] after) {
         List<QueueStatsSnapshot> page = new ArrayList<>(QUEUES_PER_STEP);
         try {
-            for (Queue queue : access.openAt(shard).queues().after(after)) {
+            for (Queue queue : access.openShardOrPlaceholder(shard).queues().queuesAfter(after)) {
                 if (page.size() == QUEUES_PER_STEP) {
                     break;
                 }

@@ -59,7 +59,7 @@ final class QueuePayloadJsonCodec {
     static void read(JsonObjectReader message, boolean isJson, NativeByteString target) {
         String encoded = message.textOrNull(QueueFields.PAYLOAD_BASE64);
         if (encoded == null) {
-            read(message.any(QueueFields.PAYLOAD), isJson, target);
+            read(message.requireNode(QueueFields.PAYLOAD), isJson, target);
             return;
         }
         if (message.find(QueueFields.PAYLOAD) != null) {

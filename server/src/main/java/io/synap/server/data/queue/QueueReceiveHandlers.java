@@ -86,7 +86,7 @@ final class QueueReceiveHandlers {
                 leaseMillis,
                 waitMillis,
                 arguments.flag(DeliveryFields.NO_ACK),
-                QueuePayloadJsonCodec.Form.of(arguments.textOrNull(QueueFields.TYPE), payloadForm),
+                QueuePayloadJsonCodec.Form.of(arguments.textOrNull(QueueFields.RESPONSE_PAYLOAD_FORMAT), payloadForm),
                 form);
     }
 
@@ -120,7 +120,7 @@ final class QueueReceiveHandlers {
         if (received > 0 || queueAbsent || options.waitMillis == 0) {
             if (received == 0) {
                 // Count the empty receive as a miss in the metrics.
-                call.missed();
+                call.markMiss();
             }
             writeResult(call.out(), options);
             return;

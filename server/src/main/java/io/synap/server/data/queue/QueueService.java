@@ -16,8 +16,8 @@ import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.QueueOperation.Mode;
-import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.command.InternalQueues;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A method such as {@link #beginPublish} or {@link #beginAck} starts the operation.
  *   <li>{@code add}, {@link #addDelivery} or {@link #addId} appends each item.
- *   <li>{@link #publish} or {@link #settle} executes the operation.
+ *   <li>{@link #publish} or {@link #executeBatch} executes the operation.
  * </ol>
  *
  * <p>A {@link SynapException} such as INVALID_ARGUMENT, MESSAGE_TOO_LARGE or OUT_OF_MEMORY means that nothing was
@@ -83,7 +83,7 @@ public final class QueueService {
      *
      * @throws SynapException LIMIT_REACHED if the node has the maximum number of queues
      */
-    public OperationOutcome configure(NativeRange queue, Mode mode, Map<QueueSetting, Long> changes) {
+    public OperationOutcome configure(NativeRange queue, ConfigureMode mode, Map<QueueSetting, Long> changes) {
         QueueArgumentValidator.check(
                 queue.length() > 0 && queue.length() <= QueueLimits.QUEUE_NAME_BYTES_MAX,
                 "a queue name must have 1 to 512 bytes");
@@ -94,18 +94,18 @@ public final class QueueService {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
             writer.putByte(setting.code()).putLong(value);
         });
-        if (mode != Mode.UPDATE && !exists(queue)) {
+        if (mode != ConfigureMode.UPDATE && !exists(queue)) {
             RetainedHeapLimit.check();
             if (access.queueCount() >= limits.queuesMax()) {
                 throw LimitHitCounter.QUEUES.recordRefusal(new SynapException(ErrorCode.LIMIT_REACHED));
             }
         }
-        return write(ShardAccessor.noSink());
+        return executeOperation(ShardAccessor.noSink());
     }
 
     /** Pauses or resumes deliveries. */
-    public OperationOutcome pause(NativeRange queue, boolean paused) {
-        return configure(queue, Mode.UPDATE, Map.of(QueueSetting.PAUSED, paused ? 1L : 0L));
+    public OperationOutcome setPaused(NativeRange queue, boolean paused) {
+        return configure(queue, ConfigureMode.UPDATE, Map.of(QueueSetting.PAUSED, paused ? 1L : 0L));
     }
 
     /** Like {@link #delete(NativeRange)}, for a client request: deleting an internal queue requires {@code force}. */
@@ -119,18 +119,18 @@ public final class QueueService {
     /** Deletes a queue; the outcome's number is the number of its messages, including dead letters. */
     public OperationOutcome delete(NativeRange queue) {
         begin(OperationType.QUEUE_DELETE, queue);
-        OperationOutcome outcome = write(ShardAccessor.noSink());
+        OperationOutcome outcome = executeOperation(ShardAccessor.noSink());
         access.deliveries().onQueueEmptied(queue.address(), queue.length());
         return outcome;
     }
 
     /** Removes the messages in a scope; the outcome's number is their count. */
-    public OperationOutcome purge(NativeRange queue, Scope scope) {
+    public OperationOutcome purge(NativeRange queue, PurgeScope scope) {
         begin(OperationType.QUEUE_PURGE, queue);
         // CLEARS_DEDUP_IDS allows the deduplication IDs of the removed messages to be reused.
         writer.putByte(scope.code() | QueueOperationCodec.CLEARS_DEDUP_IDS);
-        OperationOutcome outcome = write(ShardAccessor.noSink());
-        if (scope == Scope.ALL) {
+        OperationOutcome outcome = executeOperation(ShardAccessor.noSink());
+        if (scope == PurgeScope.ALL) {
             access.deliveries().onQueueEmptied(queue.address(), queue.length());
         }
         return outcome;
@@ -156,7 +156,7 @@ public final class QueueService {
     }
 
     private void countAndCheckPayload(NativeRange payload) {
-        countMessage();
+        countMessageAndCheckLimit();
         if (payload.length() > access.messageLimit(limits.messageBytesMax())) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
@@ -178,7 +178,7 @@ public final class QueueService {
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
         boolean lacksCapacity =
                 outcome.rejection() == ErrorCode.QUEUE_FULL || outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE;
-        if (lacksCapacity && mayOvershoot(operation)) {
+        if (lacksCapacity && mayExceedCapacity(operation)) {
             // Retries with the flag that lets the queue exceed its limits. Logging this flag raises a standalone
             // server's feature level (the log format version that a reader must support), so the first attempt omits
             // it.
@@ -200,11 +200,11 @@ public final class QueueService {
      * written, because a refusal would lose data that the earlier command has removed. Internal queues keep their
      * limits, because the job scheduler records a refused message as a failed run.
      */
-    private boolean mayOvershoot(long operation) {
-        return access.transaction().followsWrite()
-                && access.mayUseLevel(OperationType.QUEUE_OVERSHOOT_LEVEL)
-                && !InternalQueues.isInternal(
-                        RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+    private boolean mayExceedCapacity(long operation) {
+        return access.transaction().hasEarlierCommandWritten()
+                && access.mayUseFeatureLevel(OperationType.QUEUE_OVERSHOOT_LEVEL)
+                && !InternalQueues.isInternal(RawMemory.toArray(
+                        EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
 
     /** The ID of a published message; for a duplicate, the ID of the earlier message. */
@@ -246,7 +246,7 @@ public final class QueueService {
                 .putInt(messagesMax)
                 .putLong(leaseMillis)
                 .putBytes(consumer.address(), consumer.length());
-        return write(sink);
+        return executeOperation(sink);
     }
 
     /**
@@ -258,9 +258,9 @@ public final class QueueService {
      */
     public void admitConsumer(NativeRange queue, NativeRange consumer, boolean noAck) {
         if (!noAck && RetainedHeapLimit.isReached()) {
-            read(queue, lockedQueue -> {
+            withLockedQueue(queue, lockedQueue -> {
                 if (lockedQueue.consumersInFlight() >= RetainedHeapLimit.CONSUMERS_MIN
-                        && !lockedQueue.knowsConsumer(consumer.address(), consumer.length())) {
+                        && !lockedQueue.hasRecentConsumer(consumer.address(), consumer.length())) {
                     throw RetainedHeapLimit.refusal();
                 }
             });
@@ -272,23 +272,23 @@ public final class QueueService {
         return access.shard(shard).queues().retainLarge(message);
     }
 
-    /** Begins an ack operation; {@link #addDelivery} and {@link #settle} follow. */
+    /** Begins an ack operation; {@link #addDelivery} and {@link #executeBatch} follow. */
     public void beginAck(NativeRange queue) {
         begin(OperationType.QUEUE_ACK, queue);
     }
 
     /**
-     * Begins a nack operation, which requeues deliveries; {@link #addDelivery} and {@link #settle} follow.
+     * Begins a nack operation, which requeues deliveries; {@link #addDelivery} and {@link #executeBatch} follow.
      *
      * @param delayMillis the redelivery delay, or one of {@link QueueOperationCodec#BACKOFF},
-     *     {@link QueueOperationCodec#RELEASE}, {@link QueueOperationCodec#REQUEUE_AT_TAIL} and {@link QueueOperationCodec#LOST}
+     *     {@link QueueOperationCodec#RELEASE}, {@link QueueOperationCodec#REQUEUE_AT_TAIL} and {@link QueueOperationCodec#SUBSCRIPTION_LOST}
      * @param error null if the consumer reported no error
      */
     public void beginNack(NativeRange queue, long delayMillis, @Nullable NativeRange error) {
         QueueArgumentValidator.check(
                 delayMillis == QueueOperationCodec.RELEASE
                         || delayMillis == QueueOperationCodec.REQUEUE_AT_TAIL
-                        || delayMillis == QueueOperationCodec.LOST
+                        || delayMillis == QueueOperationCodec.SUBSCRIPTION_LOST
                         || (delayMillis >= QueueOperationCodec.BACKOFF && delayMillis <= QueueSetting.MILLIS_MAX),
                 "the delay is out of range");
         begin(OperationType.QUEUE_NACK, queue);
@@ -296,7 +296,7 @@ public final class QueueService {
         putError(error);
     }
 
-    /** Begins a reject operation, which dead-letters deliveries; {@link #addDelivery} and {@link #settle} follow. */
+    /** Begins a reject operation, which dead-letters deliveries; {@link #addDelivery} and {@link #executeBatch} follow. */
     public void beginReject(NativeRange queue, @Nullable NativeRange error) {
         begin(OperationType.QUEUE_REJECT, queue);
         putError(error);
@@ -306,12 +306,12 @@ public final class QueueService {
         if (error == null) {
             writer.putBytes(0, 0);
         } else {
-            writer.putBytes(error.address(), access.keptErrorBytes(error));
+            writer.putBytes(error.address(), access.storableErrorBytes(error));
         }
     }
 
     /**
-     * Begins an operation that renews leases from the current time; {@link #addDelivery} and {@link #settle} follow.
+     * Begins an operation that renews leases from the current time; {@link #addDelivery} and {@link #executeBatch} follow.
      */
     public void beginExtend(NativeRange queue, long leaseMillis) {
         QueueArgumentValidator.check(
@@ -322,7 +322,7 @@ public final class QueueService {
 
     /** Adds a delivery; delivery number 0 stands for the current delivery of the message. */
     public void addDelivery(long id, int deliveryNumber) {
-        countMessage();
+        countMessageAndCheckLimit();
         writer.putLong(id).putInt(deliveryNumber);
     }
 
@@ -330,20 +330,23 @@ public final class QueueService {
      * Executes the ack, nack, reject, extend, redrive or remove that was begun, and updates the tracking of
      * unacknowledged deliveries. Item errors: MESSAGE_NOT_FOUND, LEASE_LOST.
      */
-    public OperationOutcome settle() {
+    public OperationOutcome executeBatch() {
         long operation = writer.end();
         byte type = EncodedOperation.type(operation);
         // Note the subscriptions' deliveries before the write, because a requeued message can be redelivered before the
         // outcome is processed. The result is null if the queue has no subscription.
-        var trackedDeliveries =
-                access.deliveries().checkpoint(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        var trackedDeliveries = access.deliveries()
+                .checkpoint(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
         if (type == OperationType.QUEUE_EXTEND) {
             // The value of an extend operation starts with the lease duration; see beginExtend.
-            long deadline = access.now() + RawMemory.getLong(EncodedOperation.value(operation));
+            long deadline = access.now() + RawMemory.getLong(EncodedOperation.valueAddress(operation));
             access.deliveries()
                     .onLeasesExtended(
-                            EncodedOperation.key(operation), EncodedOperation.keyLength(operation), outcome, deadline);
+                            EncodedOperation.keyAddress(operation),
+                            EncodedOperation.keyLength(operation),
+                            outcome,
+                            deadline);
         } else if (trackedDeliveries != null && type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
             // The cached outcome of a deduplicated retry is skipped, because other consumers may have leased those
             // messages since.
@@ -352,14 +355,14 @@ public final class QueueService {
         return outcome;
     }
 
-    /** Begins a redrive of dead letters by ID; {@link #addId} and {@link #settle} follow. */
+    /** Begins a redrive of dead letters by ID; {@link #addId} and {@link #executeBatch} follow. */
     public void beginRedrive(NativeRange queue) {
         begin(OperationType.QUEUE_REDRIVE, queue);
         idFlags = QueueOperationCodec.WITHOUT_TTL;
     }
 
     /**
-     * Begins a removal of messages by ID; {@link #addId} and {@link #settle} follow.
+     * Begins a removal of messages by ID; {@link #addId} and {@link #executeBatch} follow.
      *
      * @param onlyDead true to match only dead letters, false to match messages in any state
      */
@@ -370,7 +373,7 @@ public final class QueueService {
     }
 
     public void addId(long id) {
-        countMessage();
+        countMessageAndCheckLimit();
         writer.putLong(id | idFlags);
     }
 
@@ -386,7 +389,7 @@ public final class QueueService {
      * @param messagesMax 0 for all
      * @param perSecond 0 for no limit
      */
-    public OperationOutcome redriveMatching(
+    public OperationOutcome startRedriveMatching(
             NativeRange queue,
             @Nullable DeathReason reason,
             @Nullable NativeRange error,
@@ -406,13 +409,13 @@ public final class QueueService {
                 .putLong(beforeMillis)
                 .putLong(messagesMax)
                 .putInt(perSecond);
-        return write(ShardAccessor.noSink());
+        return executeOperation(ShardAccessor.noSink());
     }
 
     /** Stops all redrives of a queue; the outcome's number is 1 if there was one. */
-    public OperationOutcome endRedrive(NativeRange queue) {
+    public OperationOutcome stopRedrives(NativeRange queue) {
         begin(OperationType.QUEUE_END_REDRIVE, queue);
-        return write(ShardAccessor.noSink());
+        return executeOperation(ShardAccessor.noSink());
     }
 
     /**
@@ -420,7 +423,7 @@ public final class QueueService {
      *
      * @throws SynapException QUEUE_NOT_FOUND
      */
-    public void read(NativeRange name, QueueReadCallback reader) {
+    public void withLockedQueue(NativeRange name, QueueReadCallback reader) {
         Shard lockedShard = access.open(name.address(), name.length());
         shard = lockedShard.index();
         try {
@@ -461,9 +464,9 @@ public final class QueueService {
      *
      * @throws SynapException QUEUE_NOT_FOUND
      */
-    public boolean message(NativeRange name, long id, OperationResultSink sink) {
+    public boolean visitMessage(NativeRange name, long id, OperationResultSink sink) {
         boolean[] exists = new boolean[1];
-        read(name, queue -> {
+        withLockedQueue(name, queue -> {
             long message = queue.find(id);
             exists[0] = message != 0;
             if (message != 0) {
@@ -476,7 +479,7 @@ public final class QueueService {
     /** When the lease of a message ends, in the node's time; 0 if it has none. */
     long leaseDeadline(NativeRange name, long id) {
         long[] deadline = new long[1];
-        read(name, queue -> {
+        withLockedQueue(name, queue -> {
             long message = queue.find(id);
             deadline[0] = message == 0 ? 0 : QueueMessageBlock.leaseDeadline(message);
         });
@@ -490,19 +493,19 @@ public final class QueueService {
      * @return the cursor of the next page; 0 at the end
      * @throws SynapException QUEUE_NOT_FOUND
      */
-    public long deadLetters(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
+    public long visitDeadLetters(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
         checkCount(countMax);
-        long[] next = new long[1];
-        read(name, queue -> next[0] = queue.deadLetters(cursor, countMax, sink));
-        return next[0];
+        long[] nextCursor = new long[1];
+        withLockedQueue(name, queue -> nextCursor[0] = queue.scanDeadLetters(cursor, countMax, sink));
+        return nextCursor[0];
     }
 
-    /** Like {@link #deadLetters}, but for the messages in all other states. */
-    public long messages(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
+    /** Like {@link #visitDeadLetters}, but for the messages in all other states. */
+    public long visitMessages(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
         checkCount(countMax);
-        long[] next = new long[1];
-        read(name, queue -> next[0] = queue.messages(cursor, countMax, sink));
-        return next[0];
+        long[] nextCursor = new long[1];
+        withLockedQueue(name, queue -> nextCursor[0] = queue.scanMessages(cursor, countMax, sink));
+        return nextCursor[0];
     }
 
     /**
@@ -510,13 +513,13 @@ public final class QueueService {
      *
      * @param after the name after which to start; null for the first page
      */
-    public List<byte[]> names(byte @Nullable [] after, int countMax, Predicate<byte[]> filter) {
+    public List<byte[]> listNames(byte @Nullable [] after, int countMax, Predicate<byte[]> filter) {
         List<byte[]> names = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            Shard lockedShard = access.openAt(index);
+            Shard lockedShard = access.openShardOrPlaceholder(index);
             try {
                 int count = 0;
-                for (Queue queue : lockedShard.queues().after(after)) {
+                for (Queue queue : lockedShard.queues().queuesAfter(after)) {
                     if (count == countMax) {
                         break;
                     }
@@ -539,7 +542,7 @@ public final class QueueService {
         shard = HashSlots.shardOf(queue.address(), queue.length());
     }
 
-    private void countMessage() {
+    private void countMessageAndCheckLimit() {
         QueueArgumentValidator.check(++messageCount <= QueueLimits.BATCH_MAX, "more than 10000 messages at once");
     }
 
@@ -547,7 +550,7 @@ public final class QueueService {
         QueueArgumentValidator.check(count > 0 && count <= QueueLimits.BATCH_MAX, "the count must be from 1 to 10000");
     }
 
-    private OperationOutcome write(OperationResultSink sink) {
+    private OperationOutcome executeOperation(OperationResultSink sink) {
         return access.write(writer.end(), sink);
     }
 }

@@ -57,7 +57,7 @@ public final class QueueStatsSnapshot {
      */
     public static QueueStatsSnapshot of(QueueService queueService, NativeRange name) {
         List<QueueStatsSnapshot> result = new ArrayList<>(1);
-        queueService.read(name, queue -> result.add(new QueueStatsSnapshot(queue)));
+        queueService.withLockedQueue(name, queue -> result.add(new QueueStatsSnapshot(queue)));
         return result.getFirst();
     }
 
@@ -68,7 +68,7 @@ public final class QueueStatsSnapshot {
      */
     public static long setting(QueueService queueService, NativeRange name, QueueSetting setting) {
         long[] value = new long[1];
-        queueService.read(name, queue -> value[0] = queue.setting(setting));
+        queueService.withLockedQueue(name, queue -> value[0] = queue.setting(setting));
         return value[0];
     }
 
@@ -90,7 +90,7 @@ public final class QueueStatsSnapshot {
 
     /** The queue's name for logs and labels. */
     public String nameText() {
-        return BinaryNameEscaper.of(name);
+        return BinaryNameEscaper.escape(name);
     }
 
     public long setting(QueueSetting setting) {

@@ -88,11 +88,11 @@ final class QueueSubscription implements SubscriptionHandle {
 
     /** This subscription's entry in the wait queue; null while it is not in the wait queue. */
     private BlockedClientRegistry.@Nullable Waiter queuedWaiter;
-    /** The next check for expired leases, due at {@link #leaseCheckMillis}. */
+    /** The next check for expired leases, due at {@link #leaseCheckDueMillis}. */
     private @Nullable Future<?> leaseCheck;
 
-    private long leaseCheckMillis;
-    private boolean waitsForLog;
+    private long leaseCheckDueMillis;
+    private boolean pausedForLogSpace;
     private boolean closed;
 
     QueueSubscription(QueueSubscriptionSource source, Options options, SubscriptionSink sink) {
@@ -106,7 +106,10 @@ final class QueueSubscription implements SubscriptionHandle {
         // Its messages stay leased, so the client can still acknowledge them.
         migrationWatch = access().groups()
                 .moveNotifier()
-                .add(1L << shard, sink.loop(), movedShard -> end(ShardNotServedException.moving(movedShard)));
+                .add(
+                        1L << shard,
+                        sink.loop(),
+                        movedShard -> closeWithError(ShardNotServedException.moving(movedShard)));
     }
 
     private ShardAccessor access() {
@@ -125,14 +128,16 @@ final class QueueSubscription implements SubscriptionHandle {
     @Override
     public @Nullable Command command(String shortName) {
         return switch (shortName) {
-            case "ack" -> new Command(QueueDescriptors.ACK.name(), call -> settle(call, source.ackHandlers()::ack));
-            case "nack" -> new Command(QueueDescriptors.NACK.name(), call -> settle(call, source.ackHandlers()::nack));
+            case "ack" ->
+                new Command(QueueDescriptors.ACK.name(), call -> runOnOwnQueue(call, source.ackHandlers()::ack));
+            case "nack" ->
+                new Command(QueueDescriptors.NACK.name(), call -> runOnOwnQueue(call, source.ackHandlers()::nack));
             default -> null;
         };
     }
 
     /** Loads this subscription's queue name into the adapter, and runs an ack or nack handler. */
-    private void settle(CommandCall call, CommandHandler handler) {
+    private void runOnOwnQueue(CommandCall call, CommandHandler handler) {
         call.setMetricSubject(source.adapter().queue.set(queue));
         handler.handle(call);
     }
@@ -140,7 +145,7 @@ final class QueueSubscription implements SubscriptionHandle {
     /** Enters the wait queue if the client can take messages. */
     @Override
     public void resume() {
-        if (closed || queuedWaiter != null || waitsForLog || deliverableCount() == 0) {
+        if (closed || queuedWaiter != null || pausedForLogSpace || deliverableCount() == 0) {
             return;
         }
         try {
@@ -148,13 +153,13 @@ final class QueueSubscription implements SubscriptionHandle {
                 throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
             }
             BlockedClientRegistry.Waiter waiter =
-                    access().waiters().add(DataTypeStore.Kind.QUEUE, List.of(queue), sink.loop(), this::receive);
+                    access().waiters().add(DataTypeStore.Kind.QUEUE, List.of(queue), sink.loop(), this::receiveAndSend);
             queuedWaiter = waiter;
             waiter.requeue();
         } catch (ShardBusyException e) {
             e.whenFree(sink.loop(), this::resume);
         } catch (SynapException e) {
-            end(e);
+            closeWithError(e);
         }
     }
 
@@ -181,7 +186,7 @@ final class QueueSubscription implements SubscriptionHandle {
      * Receives and sends messages; called at the head of the wait queue. Always returns false, so that the waiter stays
      * registered.
      */
-    private boolean receive() {
+    private boolean receiveAndSend() {
         if (closed) {
             return false;
         }
@@ -191,29 +196,29 @@ final class QueueSubscription implements SubscriptionHandle {
             return false;
         }
         try {
-            boolean soleConsumer = access().waiters().count(shard) == 1;
+            boolean soleConsumer = access().waiters().waiterCount(shard) == 1;
             // Take one frame's worth of messages per round-robin turn. A consumer without batching takes more if it is
             // the shard's only waiter.
             int messagesMax =
                     Math.min(capacity, options.batch > 1 || !soleConsumer ? options.batch : SOLE_CONSUMER_MESSAGES_MAX);
             if (source.receive(options, messagesMax) > 0) {
-                deliver();
+                sendReceivedMessages();
             }
         } catch (WalFullException e) {
-            waitForLog();
+            pauseUntilLogHasSpace();
         } catch (ShardBusyException e) {
             // The waiter handles this exception by retrying.
             throw e;
         } catch (SynapException e) {
-            end(e);
+            closeWithError(e);
         } catch (RuntimeException e) {
             LOG.error("a subscription to a queue failed", e);
-            end(new SynapException(ErrorCode.INTERNAL));
+            closeWithError(new SynapException(ErrorCode.INTERNAL));
         }
         return false;
     }
 
-    private void deliver() {
+    private void sendReceivedMessages() {
         QueueMessageCopyBuffer messages = source.adapter().receiver().messages();
         if (!options.noAck) {
             for (int i = 0; i < messages.count(); i++) {
@@ -234,24 +239,24 @@ final class QueueSubscription implements SubscriptionHandle {
     }
 
     /** Leaves the wait queue while the log is full, since other consumers may not need the log. */
-    private void waitForLog() {
+    private void pauseUntilLogHasSpace() {
         leaveWaitQueue();
-        waitsForLog = true;
+        pausedForLogSpace = true;
         access().whenLogSpace(() -> sink.loop().execute(() -> {
-            waitsForLog = false;
+            pausedForLogSpace = false;
             resume();
         }));
     }
 
     /** Schedules a check for expired leases, unless there is an earlier one. */
     private void scheduleLeaseCheck(long deadlineMillis) {
-        if (closed || (leaseCheck != null && leaseCheckMillis <= deadlineMillis)) {
+        if (closed || (leaseCheck != null && leaseCheckDueMillis <= deadlineMillis)) {
             return;
         }
         if (leaseCheck != null) {
             leaseCheck.cancel(false);
         }
-        leaseCheckMillis = deadlineMillis;
+        leaseCheckDueMillis = deadlineMillis;
         long delayMillis = Math.max(LEASE_CHECK_MILLIS_MIN, deadlineMillis - access().now());
         leaseCheck = sink.loop().schedule(this::runLeaseCheck, delayMillis, TimeUnit.MILLISECONDS);
     }
@@ -259,8 +264,8 @@ final class QueueSubscription implements SubscriptionHandle {
     private void runLeaseCheck() {
         leaseCheck = null;
         if (!closed) {
-            access().tick();
-            checkLeases(unacknowledged.all(), 0, Long.MAX_VALUE);
+            access().refreshClockAndBudget();
+            removeEndedLeases(unacknowledged.all(), 0, Long.MAX_VALUE);
         }
     }
 
@@ -268,9 +273,9 @@ final class QueueSubscription implements SubscriptionHandle {
      * Checks one slice of the deliveries for ended leases, and schedules the next slice for a later event loop
      * iteration.
      *
-     * @param earliest the earliest lease deadline in the previous slices
+     * @param earliestDeadline the earliest lease deadline in the previous slices
      */
-    private void checkLeases(List<Delivery> deliveries, int from, long earliest) {
+    private void removeEndedLeases(List<Delivery> deliveries, int from, long earliestDeadline) {
         if (closed) {
             return;
         }
@@ -278,22 +283,22 @@ final class QueueSubscription implements SubscriptionHandle {
         long[] deadlines = new long[to - from];
         QueueServiceAdapter adapter = source.adapter();
         try {
-            adapter.queueService().read(adapter.queue.set(queue), lockedQueue -> {
+            adapter.queueService().withLockedQueue(adapter.queue.set(queue), lockedQueue -> {
                 for (int i = from; i < to; i++) {
-                    deadlines[i - from] = deadline(lockedQueue, deliveries.get(i));
+                    deadlines[i - from] = activeLeaseDeadline(lockedQueue, deliveries.get(i));
                 }
             });
         } catch (ShardBusyException e) {
-            e.whenFree(sink.loop(), () -> checkLeases(deliveries, from, earliest));
+            e.whenFree(sink.loop(), () -> removeEndedLeases(deliveries, from, earliestDeadline));
             return;
         } catch (SynapException e) {
-            end(e);
+            closeWithError(e);
             return;
         }
         // A read records the log position that must be synced before its result is sent. This result is never sent to a
         // client, so the position is discarded.
         var _ = access().takeAwaitedPosition();
-        long nextDeadline = earliest;
+        long nextDeadline = earliestDeadline;
         for (int i = from; i < to; i++) {
             if (deadlines[i - from] == 0) {
                 unacknowledged.removeExpired(deliveries.get(i));
@@ -303,14 +308,14 @@ final class QueueSubscription implements SubscriptionHandle {
         }
         if (to < deliveries.size()) {
             long earliestSoFar = nextDeadline;
-            EventLoopTimeSlices.scheduleNext(sink.loop(), () -> checkLeases(deliveries, to, earliestSoFar));
+            EventLoopTimeSlices.scheduleNext(sink.loop(), () -> removeEndedLeases(deliveries, to, earliestSoFar));
         } else if (nextDeadline != Long.MAX_VALUE) {
             scheduleLeaseCheck(nextDeadline);
         }
     }
 
     /** The deadline of a delivery's lease; 0 if the lease has ended. */
-    private static long deadline(Queue queue, Delivery delivery) {
+    private static long activeLeaseDeadline(Queue queue, Delivery delivery) {
         long message = queue.find(delivery.id());
         boolean leased = message != 0
                 && QueueMessageBlock.state(message) == QueueMessageState.LEASED
@@ -318,7 +323,7 @@ final class QueueSubscription implements SubscriptionHandle {
         return leased ? QueueMessageBlock.leaseDeadline(message) : 0;
     }
 
-    private void end(SynapException reason) {
+    private void closeWithError(SynapException reason) {
         close();
         sink.end(reason);
     }
@@ -346,14 +351,14 @@ final class QueueSubscription implements SubscriptionHandle {
         QueueService queueService = adapter.queueService();
         int to = Math.min(deliveries.size(), from + DELIVERIES_PER_SLICE);
         try {
-            access().tick();
+            access().refreshClockAndBudget();
             // LOST requeues without counting a failed attempt, and adds a delay if the same message is lost repeatedly.
-            queueService.beginNack(adapter.queue.set(queue), QueueOperationCodec.LOST, null);
+            queueService.beginNack(adapter.queue.set(queue), QueueOperationCodec.SUBSCRIPTION_LOST, null);
             deliveries
                     .subList(from, to)
                     .forEach(delivery -> queueService.addDelivery(delivery.id(), delivery.number()));
             adapter.ensureLogCapacityForOperation();
-            var _ = queueService.settle();
+            var _ = queueService.executeBatch();
             access().endBatch();
         } catch (ShardBusyException e) {
             e.whenFree(sink.loop(), () -> requeueUnacknowledged(deliveries, from));

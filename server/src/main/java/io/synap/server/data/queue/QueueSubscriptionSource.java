@@ -68,13 +68,13 @@ final class QueueSubscriptionSource {
                 QueueFields.SUBSCRIPTION_PREFETCH,
                 arguments.has(CommonCommandFields.CREDIT) ? prefetchMax : PREFETCH_DEFAULT);
         QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
-                arguments.textOrNull(QueueFields.TYPE),
+                arguments.textOrNull(QueueFields.RESPONSE_PAYLOAD_FORMAT),
                 compatibleApi ? QueuePayloadJsonCodec.Form.OCTETS : QueuePayloadJsonCodec.Form.TEXT);
         QueueSubscription.Options options = new QueueSubscription.Options(
                 Bytes.of(adapter.queue.toArray()),
                 Bytes.of(adapter.consumer.toArray()),
                 prefetch,
-                Math.min(prefetch, (int) IntegerArguments.inRange(arguments, QueueFields.BATCH, 1)),
+                Math.min(prefetch, (int) IntegerArguments.inRange(arguments, QueueFields.SUBSCRIPTION_BATCH_SIZE, 1)),
                 QueueReceiveHandlers.leaseMillis(arguments),
                 arguments.flag(DeliveryFields.NO_ACK),
                 new QueueDeliveryEvent.Form(form, compatibleApi));
@@ -91,7 +91,7 @@ final class QueueSubscriptionSource {
 
     /** Refreshes the accessor's clock, loads the queue name into the adapter, and returns whether the queue exists. */
     boolean queueExists(QueueSubscription.Options options) {
-        adapter.queueService().access().tick();
+        adapter.queueService().access().refreshClockAndBudget();
         return adapter.queueService().exists(adapter.queue.set(options.queue().toArray()));
     }
 
@@ -102,7 +102,7 @@ final class QueueSubscriptionSource {
      */
     int receive(QueueSubscription.Options options, int messagesMax) {
         long startNanos = System.nanoTime();
-        adapter.queueService().access().tick();
+        adapter.queueService().access().refreshClockAndBudget();
         adapter.queue.set(options.queue().toArray());
         adapter.consumer.set(options.consumer().toArray());
         int received =

@@ -38,7 +38,7 @@ final class RespQueueAckCommands {
     }
 
     private void ack(RespCommandContext call) {
-        queueService.beginAck(call.nameAt(1));
+        queueService.beginAck(call.checkedName(1));
         settle(call, 2, call.count());
     }
 
@@ -46,23 +46,23 @@ final class RespQueueAckCommands {
         if (call.count() == 4 && call.is(3, "FALSE")) {
             // The hivellm/synap-compatible form is QNACK queue receipt TRUE|FALSE. TRUE requeues the message, and FALSE
             // dead-letters it.
-            queueService.beginReject(call.nameAt(1), null);
+            queueService.beginReject(call.checkedName(1), null);
             settle(call, 2, 3);
             return;
         }
         parse(call, /* isNack= */ true);
-        queueService.beginNack(call.nameAt(1), delayMillis, error);
+        queueService.beginNack(call.checkedName(1), delayMillis, error);
         settle(call, 2, receiptsEnd);
     }
 
     private void reject(RespCommandContext call) {
         parse(call, /* isNack= */ false);
-        queueService.beginReject(call.nameAt(1), error);
+        queueService.beginReject(call.checkedName(1), error);
         settle(call, 2, receiptsEnd);
     }
 
     private void extend(RespCommandContext call) {
-        queueService.beginExtend(call.nameAt(1), call.integer(2));
+        queueService.beginExtend(call.checkedName(1), call.integer(2));
         settle(call, 3, call.count());
     }
 
@@ -106,7 +106,7 @@ final class RespQueueAckCommands {
             receipt.parse(call.argument(i));
             queueService.addDelivery(receipt.id(), receipt.delivery());
         }
-        reply(call, queueService.settle());
+        reply(call, queueService.executeBatch());
     }
 
     /** Writes 1 or an error for each item, in an array if there are several. */

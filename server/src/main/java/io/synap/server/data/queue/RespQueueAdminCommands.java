@@ -1,8 +1,8 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.operation.QueueOperation.Mode;
-import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -30,13 +30,14 @@ final class RespQueueAdminCommands {
         table.add(QueueDescriptors.CREATE, this::create);
         table.add(
                 QueueDescriptors.DELETE,
-                call -> replyNumber(call, queueService.delete(call.nameAt(1), /* force= */ false)));
+                call -> replyNumber(call, queueService.delete(call.checkedName(1), /* force= */ false)));
         table.add(QueueDescriptors.PURGE, this::purge);
         table.add(
-                QueueDescriptors.PAUSE, call -> replyOk(call, queueService.pause(call.nameAt(1), /* paused= */ true)));
+                QueueDescriptors.PAUSE,
+                call -> replyOk(call, queueService.setPaused(call.checkedName(1), /* paused= */ true)));
         table.add(
                 QueueDescriptors.RESUME,
-                call -> replyOk(call, queueService.pause(call.nameAt(1), /* paused= */ false)));
+                call -> replyOk(call, queueService.setPaused(call.checkedName(1), /* paused= */ false)));
         table.add(
                 QueueDescriptors.LEN,
                 call -> call.reply().integer(snapshot(call).depth()));
@@ -46,22 +47,22 @@ final class RespQueueAdminCommands {
 
     private void create(RespCommandContext call) {
         settings.parse(call, 2);
-        Mode mode = settings.onlyNew() ? Mode.CREATE : Mode.EITHER;
-        replyOk(call, queueService.configure(call.nameAt(1), mode, settings.changes()));
+        ConfigureMode mode = settings.onlyNew() ? ConfigureMode.CREATE : ConfigureMode.EITHER;
+        replyOk(call, queueService.configure(call.checkedName(1), mode, settings.changes()));
     }
 
     private void purge(RespCommandContext call) {
-        Scope scope = Scope.READY;
+        PurgeScope scope = PurgeScope.READY;
         if (call.count() > 2) {
             if (call.count() == 3 && call.is(2, "ALL")) {
-                scope = Scope.ALL;
+                scope = PurgeScope.ALL;
             } else if (call.count() == 3 && call.is(2, "DEAD")) {
-                scope = Scope.DEAD;
+                scope = PurgeScope.DEAD;
             } else {
                 throw RespCommandContext.syntaxError();
             }
         }
-        replyNumber(call, queueService.purge(call.nameAt(1), scope));
+        replyNumber(call, queueService.purge(call.checkedName(1), scope));
     }
 
     static void replyNumber(RespCommandContext call, OperationOutcome outcome) {
@@ -77,7 +78,7 @@ final class RespQueueAdminCommands {
     }
 
     private QueueStatsSnapshot snapshot(RespCommandContext call) {
-        return QueueStatsSnapshot.of(queueService, call.nameAt(1));
+        return QueueStatsSnapshot.of(queueService, call.checkedName(1));
     }
 
     private void stats(RespCommandContext call) {
@@ -105,7 +106,7 @@ final class RespQueueAdminCommands {
             }
         }
         List<byte[]> names =
-                queueService.names(after, count, call.accessFilter().filter());
+                queueService.listNames(after, count, call.accessFilter().filter());
         call.reply().array(withInternal ? 3 : 2);
         call.reply().bulk(Objects.requireNonNullElse(QueueListCursor.next(names, count), QueueListCursor.START));
         call.reply().array(names.size());

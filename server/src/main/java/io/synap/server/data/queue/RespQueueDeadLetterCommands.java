@@ -60,9 +60,9 @@ final class RespQueueDeadLetterCommands {
                 throw RespCommandContext.syntaxError();
             }
         }
-        long next = QueueMessagePager.deadLetters(queueService, call.nameAt(1), cursor, count, deadLetters);
+        long next = QueueMessagePager.deadLetters(queueService, call.checkedName(1), cursor, count, deadLetters);
         call.reply().array(2);
-        call.reply().decimal(next);
+        call.reply().bulkNumber(next);
         call.reply().array(deadLetters.count());
         for (int i = 0; i < deadLetters.count(); i++) {
             call.reply().map(COMMON_FIELDS);
@@ -73,7 +73,7 @@ final class RespQueueDeadLetterCommands {
     private void get(RespCommandContext call) {
         long id = receipt.parse(call.argument(2)).id();
         deadLetters.clear();
-        boolean found = queueService.message(call.nameAt(1), id, deadLetters);
+        boolean found = queueService.visitMessage(call.checkedName(1), id, deadLetters);
         if (!found || QueueMessageBlock.state(deadLetters.message(0)) != QueueMessageState.DEAD) {
             deadLetters.clear();
             throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
@@ -100,7 +100,7 @@ final class RespQueueDeadLetterCommands {
         ShardAccessor access = call.access();
         DeathReason reason = QueueMessageBlock.deadLetterReason(deadLetter);
         reply.bulk("id");
-        reply.decimal(QueueMessageBlock.id(deadLetter));
+        reply.bulkNumber(QueueMessageBlock.id(deadLetter));
         reply.bulk("reason");
         reply.bulk(reason == null ? "" : reason.text());
         reply.bulk("error");
@@ -123,9 +123,9 @@ final class RespQueueDeadLetterCommands {
     private static void writeHistory(RespCommandContext call, long deadLetter) {
         RespReplyEncoder reply = call.reply();
         int[] count = new int[1];
-        QueueMessageBlock.history(deadLetter, (event, atMillis, delivery) -> count[0]++);
+        QueueMessageBlock.visitHistory(deadLetter, (event, atMillis, delivery) -> count[0]++);
         reply.array(count[0]);
-        QueueMessageBlock.history(deadLetter, (event, atMillis, delivery) -> {
+        QueueMessageBlock.visitHistory(deadLetter, (event, atMillis, delivery) -> {
             reply.array(3);
             reply.bulk(event.text());
             reply.integer(call.access().toWall(atMillis));
@@ -134,9 +134,9 @@ final class RespQueueDeadLetterCommands {
     }
 
     private void remove(RespCommandContext call) {
-        queueService.beginRemove(call.nameAt(1), /* onlyDead= */ false);
+        queueService.beginRemove(call.checkedName(1), /* onlyDead= */ false);
         addMessages(call, 2);
-        RespQueueAckCommands.reply(call, queueService.settle());
+        RespQueueAckCommands.reply(call, queueService.executeBatch());
     }
 
     private void addMessages(RespCommandContext call, int from) {
@@ -151,19 +151,19 @@ final class RespQueueDeadLetterCommands {
      */
     private void redrive(RespCommandContext call) {
         if (call.count() > 3 && call.is(2, "ID")) {
-            queueService.beginRedrive(call.nameAt(1));
+            queueService.beginRedrive(call.checkedName(1));
             addMessages(call, 3);
-            RespQueueAckCommands.reply(call, queueService.settle());
+            RespQueueAckCommands.reply(call, queueService.executeBatch());
             return;
         }
         if (call.count() == 3 && call.is(2, "STOP")) {
-            RespQueueAdminCommands.replyNumber(call, queueService.endRedrive(call.nameAt(1)));
+            RespQueueAdminCommands.replyNumber(call, queueService.stopRedrives(call.checkedName(1)));
             return;
         }
         filter.parse(call);
         // The two zeros leave the dead-lettering time unbounded.
-        OperationOutcome outcome = queueService.redriveMatching(
-                call.nameAt(1), filter.reason, filter.error, 0, 0, filter.count, filter.rate);
+        OperationOutcome outcome = queueService.startRedriveMatching(
+                call.checkedName(1), filter.reason, filter.error, 0, 0, filter.count, filter.rate);
         RespQueueAdminCommands.replyNumber(call, outcome);
     }
 

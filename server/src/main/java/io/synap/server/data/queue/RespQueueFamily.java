@@ -31,7 +31,7 @@ public final class RespQueueFamily {
             return handler;
         }
         return call -> {
-            call.accessFilter().requireQueue(call.access(), call.nameAt(1));
+            call.accessFilter().requireQueue(call.access(), call.checkedName(1));
             handler.execute(call);
         };
     }

@@ -34,7 +34,7 @@ final class RespQueuePublishCommands {
         } else if (!noOptions) {
             parse(call, 3, /* single= */ true);
         }
-        queueService.beginPublish(call.nameAt(1));
+        queueService.beginPublish(call.checkedName(1));
         if (noOptions) {
             queueService.add(call.argument(2));
         } else {
@@ -42,7 +42,7 @@ final class RespQueuePublishCommands {
         }
         OperationOutcome outcome = queueService.publish();
         if (!call.replyIfRejected(outcome)) {
-            call.reply().decimal(QueueService.messageId(outcome, 0));
+            call.reply().bulkNumber(QueueService.messageId(outcome, 0));
         }
     }
 
@@ -57,7 +57,7 @@ final class RespQueuePublishCommands {
         }
         int end = 4 + (int) count;
         parse(call, end, /* single= */ false);
-        queueService.beginPublish(call.nameAt(1));
+        queueService.beginPublish(call.checkedName(1));
         for (int i = 4; i < end; i++) {
             queueService.add(call.argument(i), options);
         }
@@ -67,7 +67,7 @@ final class RespQueuePublishCommands {
         }
         call.reply().array(outcome.count());
         for (int i = 0; i < outcome.count(); i++) {
-            call.reply().decimal(QueueService.messageId(outcome, i));
+            call.reply().bulkNumber(QueueService.messageId(outcome, i));
         }
     }
 

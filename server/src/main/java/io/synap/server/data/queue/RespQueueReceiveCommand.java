@@ -29,14 +29,15 @@ final class RespQueueReceiveCommand {
     private final NativeByteString consumerName = new NativeByteString();
 
     private static final int MESSAGE_FIELDS = 6;
+
     /** The number of messages that are received between two checks of the time slice. */
     private static final int STEP_MESSAGES = 256;
 
     /** Maximum number of messages for a command that has blocked. */
-    private static final int MESSAGES_AFTER_WAIT = 1000;
+    private static final int BLOCKED_RECEIVE_MESSAGES_MAX = 1000;
 
     /** A command receives no more messages once its reply has this size. */
-    private static final long REPLY_BYTES = 8L << 20;
+    private static final long REPLY_BYTES_SOFT_MAX = 8L << 20;
 
     /** Maximum size of one step's operation in the log, including the queue and consumer names. */
     private static final int STEP_LOG_BYTES = 4096;
@@ -64,9 +65,13 @@ final class RespQueueReceiveCommand {
     private void consume(RespCommandContext call) {
         int received = 0;
         try {
-            receiver.queueService().admitConsumer(call.nameAt(1), call.argument(2), /* noAck= */ false);
+            receiver.queueService().admitConsumer(call.checkedName(1), call.argument(2), /* noAck= */ false);
             received = receiver.receive(
-                    call.nameAt(1), call.argument(2), /* messagesMax= */ 1, /* leaseMillis= */ 0, /* noAck= */ false);
+                    call.checkedName(1),
+                    call.argument(2),
+                    /* messagesMax= */ 1,
+                    /* leaseMillis= */ 0,
+                    /* noAck= */ false);
         } catch (SynapException e) {
             if (e.code() != ErrorCode.QUEUE_NOT_FOUND) {
                 throw e;
@@ -87,7 +92,7 @@ final class RespQueueReceiveCommand {
     }
 
     private void receive(RespCommandContext call) {
-        parse(call);
+        parseOptions(call);
         boolean replied = messagesMax > STEP_MESSAGES ? receiveInSlices(call) : receiveInOneStep(call);
         // A postponed command has used up its time slice, and runs again later.
         if (replied || call.isPostponed()) {
@@ -98,23 +103,23 @@ final class RespQueueReceiveCommand {
             call.reply().nullArray();
         } else {
             BlockedReceive attempt =
-                    new BlockedReceive(call, Math.min(messagesMax, MESSAGES_AFTER_WAIT), leaseMillis, noAck);
+                    new BlockedReceive(call, Math.min(messagesMax, BLOCKED_RECEIVE_MESSAGES_MAX), leaseMillis, noAck);
             List<byte[]> names = List.of(call.arguments().bytes(1));
             BlockingCommand.await(call, DataTypeStore.Kind.QUEUE, names, waitMillis, attempt);
         }
     }
 
     private int receiveUpTo(RespCommandContext call, int countMax) {
-        receiver.queueService().admitConsumer(call.nameAt(1), call.argument(2), noAck);
-        return receiver.receive(call.nameAt(1), call.argument(2), countMax, leaseMillis, noAck);
+        receiver.queueService().admitConsumer(call.checkedName(1), call.argument(2), noAck);
+        return receiver.receive(call.checkedName(1), call.argument(2), countMax, leaseMillis, noAck);
     }
 
     private boolean receiveInOneStep(RespCommandContext call) {
-        boolean found = receiveUpTo(call, messagesMax) > 0;
-        if (found) {
-            write(call.reply(), withRedelivered);
+        boolean hasMessages = receiveUpTo(call, messagesMax) > 0;
+        if (hasMessages) {
+            writeMessageArray(call.reply(), withRedelivered);
         }
-        return found;
+        return hasMessages;
     }
 
     /**
@@ -122,30 +127,30 @@ final class RespQueueReceiveCommand {
      * continues in a later slice.
      */
     private boolean receiveInSlices(RespCommandContext call) {
-        SlicedCommandProgress progress = call.progress();
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         RespReplyEncoder partialReply = progress.partialReply(call);
         boolean more = true;
         while (more) {
-            int step = (int) Math.min(STEP_MESSAGES, messagesMax - progress.total());
-            int received = receiveStep(call, step);
-            more = received == step
+            int stepMessagesMax = (int) Math.min(STEP_MESSAGES, messagesMax - progress.total());
+            int received = receiveStep(call, stepMessagesMax);
+            more = received == stepMessagesMax
                     && progress.total() < messagesMax
-                    && partialReply.bytes() < REPLY_BYTES
+                    && partialReply.bytes() < REPLY_BYTES_SOFT_MAX
                     && call.access().hasLogSpace(STEP_LOG_BYTES);
-            if (more && call.isSliceOver(received)) {
+            if (more && call.postponeIfSliceOver(received)) {
                 return false;
             }
         }
-        boolean found = progress.total() > 0;
-        if (found) {
+        boolean hasMessages = progress.total() > 0;
+        if (hasMessages) {
             call.reply().array((int) progress.total());
             call.reply().append(partialReply);
         }
-        return found;
+        return hasMessages;
     }
 
     private int receiveStep(RespCommandContext call, int countMax) {
-        SlicedCommandProgress progress = call.progress();
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         try {
             int received = receiveUpTo(call, countMax);
             writeMessages(progress.partialReply(call), withRedelivered);
@@ -160,7 +165,7 @@ final class RespQueueReceiveCommand {
         }
     }
 
-    private void parse(RespCommandContext call) {
+    private void parseOptions(RespCommandContext call) {
         messagesMax = 1;
         leaseMillis = 0;
         waitMillis = 0;
@@ -190,7 +195,7 @@ final class RespQueueReceiveCommand {
         }
     }
 
-    private void write(RespReplyEncoder reply, boolean withRedelivered) {
+    private void writeMessageArray(RespReplyEncoder reply, boolean withRedelivered) {
         reply.array(receiver.messages().count());
         writeMessages(reply, withRedelivered);
     }
@@ -226,10 +231,10 @@ final class RespQueueReceiveCommand {
 
     static void writeHeaders(RespReplyEncoder reply, long message) {
         int[] count = new int[1];
-        QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> count[0]++);
+        QueueMessageBlock.visitHeaders(message, (name, nameLength, value, valueLength) -> count[0]++);
         reply.map(count[0]);
         if (count[0] > 0) {
-            QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> {
+            QueueMessageBlock.visitHeaders(message, (name, nameLength, value, valueLength) -> {
                 reply.bulk(name, nameLength);
                 reply.bulk(value, valueLength);
             });
@@ -257,7 +262,7 @@ final class RespQueueReceiveCommand {
         public boolean tryReply(RespReplyEncoder reply, boolean lastAttempt) {
             receiver.queueService().admitConsumer(queueName.set(queue), consumerName.set(consumer), noAck);
             if (receiver.receive(queueName, consumerName, messagesMax, leaseMillis, noAck) > 0) {
-                write(reply, withRedelivered);
+                writeMessageArray(reply, withRedelivered);
             } else if (lastAttempt) {
                 reply.nullArray();
             } else {

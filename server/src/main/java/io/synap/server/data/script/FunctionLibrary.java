@@ -28,7 +28,7 @@ public record FunctionLibrary(String name, LuaScript script, List<Function> func
     public static FunctionLibrary of(byte[] code, LuaInterpreter interpreter, ScriptLimits limits) {
         String name = nameOf(code);
         LuaScript script = LuaScript.ofLibrary(code);
-        List<Function> functions = interpreter.register(script, limits);
+        List<Function> functions = interpreter.loadLibrary(script, limits);
         if (functions.isEmpty()) {
             throw LuaScript.error("No functions registered");
         }

@@ -39,7 +39,7 @@ public final class FunctionLibraryStore {
 
     static final String TOO_LARGE = "all libraries together can have " + BYTES_MAX + " bytes";
 
-    private static final String HEAD = "functions";
+    private static final String HEAD_RECORD_NAME = "functions";
 
     /** The memory of queued changes above which further changes are refused. */
     private static final long PENDING_BYTES_MAX = 16L << 20;
@@ -57,7 +57,7 @@ public final class FunctionLibraryStore {
     private CompletionStage<?> lastChange = CompletableFuture.completedFuture(0L);
 
     /** The tail of the chain that serializes writes to this shard group's records. */
-    private CompletionStage<?> lastStored = lastChange;
+    private CompletionStage<?> lastLocalChange = lastChange;
 
     private volatile @Nullable FunctionLibrarySync sync;
 
@@ -70,14 +70,14 @@ public final class FunctionLibraryStore {
     /** The head record. Its value is two bytes: the active slot (0 or 1) and the number of chunks. */
     private record Head(long version, int slot, int chunkCount) {
         String chunkName(int index) {
-            return HEAD + "/" + slot + "/" + index;
+            return HEAD_RECORD_NAME + "/" + slot + "/" + index;
         }
     }
 
     public FunctionLibraryStore(SystemRecordService records) {
         this.records = records;
         records.onChange(name -> {
-            if (name.startsWith(HEAD)) {
+            if (name.startsWith(HEAD_RECORD_NAME)) {
                 changeCount.incrementAndGet();
             }
         });
@@ -85,19 +85,19 @@ public final class FunctionLibraryStore {
 
     /** Returns all libraries, keyed and sorted by name. */
     public Map<String, FunctionLibrary> all() {
-        return state().libraries();
+        return refreshedState().libraries();
     }
 
     /** Finds a function by its case-insensitive name; null if there is none. */
     public @Nullable ResolvedFunction find(String function) {
-        return state().functions().get(function.toLowerCase(Locale.ROOT));
+        return refreshedState().functions().get(function.toLowerCase(Locale.ROOT));
     }
 
-    private State state() {
+    private State refreshedState() {
         State cached = state;
         long currentChangeCount = changeCount.get();
         if (cached.changeCount() != currentChangeCount) {
-            Map<String, FunctionLibrary> libraries = read();
+            Map<String, FunctionLibrary> libraries = readLibraries();
             cached = new State(currentChangeCount, libraries, indexFunctions(libraries));
             state = cached;
         }
@@ -123,7 +123,7 @@ public final class FunctionLibraryStore {
      *
      * @param bytes the memory that the change holds while it is queued
      */
-    public synchronized CompletionStage<?> change(long bytes, Consumer<Map<String, FunctionLibrary>> change) {
+    public synchronized CompletionStage<?> enqueueChange(long bytes, Consumer<Map<String, FunctionLibrary>> change) {
         if (pendingBytes.get() > PENDING_BYTES_MAX) {
             throw new SynapException(ErrorCode.OVERLOADED);
         }
@@ -137,7 +137,7 @@ public final class FunctionLibraryStore {
     }
 
     /** Keeps the libraries the same in all shard groups. */
-    public void connect(GlobalStateSync globalState) {
+    public void enableShardGroupSync(GlobalStateSync globalState) {
         sync = FunctionLibrarySync.connect(this, globalState);
     }
 
@@ -148,39 +148,41 @@ public final class FunctionLibraryStore {
     }
 
     private CompletionStage<?> applyLocallyOrShared(Consumer<Map<String, FunctionLibrary>> change) {
-        return isShared() ? Objects.requireNonNull(sync).change(change) : store(change);
+        return isShared() ? Objects.requireNonNull(sync).applyClusterWide(change) : enqueueLocalChange(change);
     }
 
     /** Applies a change to the records of this group, after all earlier ones. */
-    synchronized CompletionStage<?> store(Consumer<Map<String, FunctionLibrary>> change) {
-        lastStored = lastStored.handle((_, _) -> change).thenCompose(this::apply);
-        return lastStored;
+    synchronized CompletionStage<?> enqueueLocalChange(Consumer<Map<String, FunctionLibrary>> change) {
+        lastLocalChange = lastLocalChange.handle((_, _) -> change).thenCompose(this::writeChangedLibraries);
+        return lastLocalChange;
     }
 
     /**
      * Writes the changed libraries to the inactive slot, switches the head by compare-and-set, and removes the old
      * chunks.
      */
-    private CompletionStage<Long> apply(Consumer<Map<String, FunctionLibrary>> change) {
-        Head old = head();
-        Map<String, FunctionLibrary> libraries = read();
+    private CompletionStage<Long> writeChangedLibraries(Consumer<Map<String, FunctionLibrary>> change) {
+        Head oldHead = readHead();
+        Map<String, FunctionLibrary> libraries = readLibraries();
         change.accept(libraries);
         byte[] encoded = validateAndEncode(libraries);
-        Head next = new Head(0, 1 - old.slot(), Math.ceilDiv(encoded.length, SystemRecordService.VALUE_BYTES_MAX));
-        CompletionStage<Long> done = CompletableFuture.completedFuture(0L);
-        for (int i = 0; i < next.chunkCount(); i++) {
+        Head nextHead =
+                new Head(0, 1 - oldHead.slot(), Math.ceilDiv(encoded.length, SystemRecordService.VALUE_BYTES_MAX));
+        CompletionStage<Long> writesCompleted = CompletableFuture.completedFuture(0L);
+        for (int i = 0; i < nextHead.chunkCount(); i++) {
             int from = i * SystemRecordService.VALUE_BYTES_MAX;
             Bytes chunk = Bytes.of(Arrays.copyOfRange(
                     encoded, from, Math.min(encoded.length, from + SystemRecordService.VALUE_BYTES_MAX)));
-            done = done.thenCombine(records.put(next.chunkName(i), chunk, SystemRecordService.ANY_VERSION), Long::max);
+            writesCompleted = writesCompleted.thenCombine(
+                    records.put(nextHead.chunkName(i), chunk, SystemRecordService.ANY_VERSION), Long::max);
         }
-        Bytes head = Bytes.of(new byte[] {(byte) next.slot(), (byte) next.chunkCount()});
-        done = done.thenCompose(_ -> records.put(HEAD, head, old.version()));
-        for (int i = 0; i < old.chunkCount(); i++) {
-            String name = old.chunkName(i);
-            done = done.thenCompose(_ -> records.remove(name, SystemRecordService.ANY_VERSION));
+        Bytes head = Bytes.of(new byte[] {(byte) nextHead.slot(), (byte) nextHead.chunkCount()});
+        writesCompleted = writesCompleted.thenCompose(_ -> records.put(HEAD_RECORD_NAME, head, oldHead.version()));
+        for (int i = 0; i < oldHead.chunkCount(); i++) {
+            String name = oldHead.chunkName(i);
+            writesCompleted = writesCompleted.thenCompose(_ -> records.remove(name, SystemRecordService.ANY_VERSION));
         }
-        return done;
+        return writesCompleted;
     }
 
     /** Encodes the libraries. Throws if they are too large or two functions have the same name. */
@@ -197,8 +199,8 @@ public final class FunctionLibraryStore {
         }
     }
 
-    private Head head() {
-        var record = records.get(HEAD);
+    private Head readHead() {
+        var record = records.get(HEAD_RECORD_NAME);
         return record == null
                 ? new Head(/* version= */ 0, /* slot= */ 0, /* chunkCount= */ 0)
                 : new Head(
@@ -208,9 +210,9 @@ public final class FunctionLibraryStore {
     }
 
     /** Reads all chunks, and retries if the head has changed in the meantime. */
-    private Map<String, FunctionLibrary> read() {
+    private Map<String, FunctionLibrary> readLibraries() {
         while (true) {
-            Head head = head();
+            Head head = readHead();
             ByteArrayOutputStream encoded = new ByteArrayOutputStream();
             int chunksFound = 0;
             for (int i = 0; i < head.chunkCount(); i++) {
@@ -220,7 +222,7 @@ public final class FunctionLibraryStore {
                     chunksFound++;
                 }
             }
-            if (head.equals(head())) {
+            if (head.equals(readHead())) {
                 if (chunksFound < head.chunkCount()) {
                     // Chunks are missing although the head is unchanged, which happens while a replica loads a
                     // snapshot.

@@ -68,22 +68,22 @@ final class FunctionLibrarySync {
 
     static FunctionLibrarySync connect(FunctionLibraryStore store, GlobalStateSync sync) {
         FunctionLibrarySync librarySync = new FunctionLibrarySync(store, sync);
-        sync.rpc().on(READ_RPC, librarySync::handleRead);
-        sync.rpc().on(REPLACE_RPC, librarySync::handleReplace);
-        sync.rpc().on(STAMP_RPC, librarySync::handleStamp);
-        sync.onPull(SUBJECT, librarySync::pull);
+        sync.rpc().registerHandler(READ_RPC, librarySync::handleRead);
+        sync.rpc().registerHandler(REPLACE_RPC, librarySync::handleReplace);
+        sync.rpc().registerHandler(STAMP_RPC, librarySync::handleStamp);
+        sync.onPull(SUBJECT, librarySync::mergeAndCopyFromFirstGroup);
         return librarySync;
     }
 
     boolean isActive() {
-        return sync.isEnabled() && !node.groups().others().isEmpty();
+        return sync.isEnabled() && !node.groups().otherGroups().isEmpty();
     }
 
     /** Completes when the change is committed, and each reachable group has it. */
-    CompletionStage<?> change(Consumer<Map<String, FunctionLibrary>> change) {
+    CompletionStage<?> applyClusterWide(Consumer<Map<String, FunctionLibrary>> change) {
         return sync.rpc().start(_ -> {
             try {
-                if (!changeLocally(change)) {
+                if (!tryChangeLocally(change)) {
                     changeInFirstGroup(sync::callFirstGroup, change);
                 }
             } catch (IOException e) {
@@ -98,14 +98,14 @@ final class FunctionLibrarySync {
     /**
      * Applies a change to this group's libraries. Returns false and changes nothing if this group holds only a copy.
      */
-    private boolean changeLocally(Consumer<Map<String, FunctionLibrary>> change)
+    private boolean tryChangeLocally(Consumer<Map<String, FunctionLibrary>> change)
             throws IOException, InterruptedException {
         lock.lockInterruptibly();
         try {
             if (!sync.isFirstGroup() && node.records().get(MERGED_RECORD) != null) {
                 return false;
             }
-            GlobalStateSync.await(store.store(change));
+            GlobalStateSync.await(store.enqueueLocalChange(change));
             return true;
         } finally {
             lock.unlock();
@@ -117,7 +117,7 @@ final class FunctionLibrarySync {
         DataInputStream call(String kind, Body body) throws IOException, InterruptedException;
     }
 
-    private DataInputStream callOnce(String kind, Body body) throws IOException {
+    private DataInputStream callFirstGroupOnce(String kind, Body body) throws IOException {
         return sync.rpc().call(ShardGroupTopology.FIRST, kind, body);
     }
 
@@ -131,12 +131,12 @@ final class FunctionLibrarySync {
             throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
             Map<String, FunctionLibrary> byName = new TreeMap<>(readFromFirstGroup(rpc));
-            String expected = digest(byName);
+            String expectedDigest = digest(byName);
             change.accept(byName);
             byte[] encoded = FunctionLibraryStore.validateAndEncode(byName);
             try {
-                var _ = callOnce(REPLACE_RPC, out -> {
-                    out.writeUTF(expected);
+                var _ = callFirstGroupOnce(REPLACE_RPC, out -> {
+                    out.writeUTF(expectedDigest);
                     ShardGroupRpcCodec.write(out, encoded);
                 });
                 return;
@@ -152,7 +152,7 @@ final class FunctionLibrarySync {
         Map<String, FunctionLibrary> cached = lastReceived;
         SystemRecordState merged = node.records().get(MERGED_RECORD);
         DataInputStream response = rpc.call(READ_RPC, out -> {
-            out.writeInt(sync.rpc().self());
+            out.writeInt(sync.rpc().ownGroupNumber());
             out.write(merged == null ? new byte[Long.BYTES] : merged.value().toArray());
             out.writeUTF(digest(cached));
         });
@@ -162,22 +162,22 @@ final class FunctionLibrarySync {
     }
 
     /** Copies the libraries from group 1, after merging this group's into them if that has not happened yet. */
-    private void pull() throws IOException, InterruptedException {
+    private void mergeAndCopyFromFirstGroup() throws IOException, InterruptedException {
         lock.lockInterruptibly();
         try {
             boolean needsMerge = node.records().get(MERGED_RECORD) == null;
             if (needsMerge) {
-                changeInFirstGroup(this::callOnce, this::mergeInto);
+                changeInFirstGroup(this::callFirstGroupOnce, this::mergeLocalLibrariesInto);
             }
             lastReceived = store.all();
-            Map<String, FunctionLibrary> firstGroupLibraries = readFromFirstGroup(this::callOnce);
+            Map<String, FunctionLibrary> firstGroupLibraries = readFromFirstGroup(this::callFirstGroupOnce);
             if (needsMerge || !digest(firstGroupLibraries).equals(digest(store.all()))) {
-                byte[] stamp = callOnce(
-                                STAMP_RPC, out -> out.writeInt(sync.rpc().self()))
+                byte[] stamp = callFirstGroupOnce(
+                                STAMP_RPC, out -> out.writeInt(sync.rpc().ownGroupNumber()))
                         .readNBytes(Long.BYTES);
                 GlobalStateSync.await(
                         node.records().put(MERGED_RECORD, Bytes.of(stamp), SystemRecordService.ANY_VERSION));
-                GlobalStateSync.await(store.store(byName -> {
+                GlobalStateSync.await(store.enqueueLocalChange(byName -> {
                     byName.clear();
                     byName.putAll(firstGroupLibraries);
                 }));
@@ -193,7 +193,7 @@ final class FunctionLibrarySync {
         }
     }
 
-    private void mergeInto(Map<String, FunctionLibrary> byName) {
+    private void mergeLocalLibrariesInto(Map<String, FunctionLibrary> byName) {
         for (FunctionLibrary local : store.all().values()) {
             FunctionLibrary other = byName.putIfAbsent(local.name(), local);
             if (other != null && !other.hasSameCodeAs(local)) {
@@ -210,7 +210,7 @@ final class FunctionLibrarySync {
     private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
         // Require the cluster feature level that supports state shared between groups.
         node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
-        if (stamp(in.readInt()) < in.readLong()) {
+        if (lastStampOf(in.readInt()) < in.readLong()) {
             // A stale leader can have an old stamp too, so confirm leadership before reporting lost writes.
             sync.rpc().awaitCommitted();
             throw new SynapException(
@@ -235,20 +235,20 @@ final class FunctionLibrarySync {
         return out -> out.writeLong(stamp);
     }
 
-    private long stamp(int group) {
+    private long lastStampOf(int group) {
         SystemRecordState record = node.records().get(STAMP_RECORD_PREFIX + group);
         return record == null ? 0 : record.version();
     }
 
     private Body handleReplace(DataInputStream in) throws IOException, InterruptedException {
-        String expected = in.readUTF();
-        Map<String, FunctionLibrary> next = decode(in);
-        GlobalStateSync.await(store.store(byName -> {
-            if (!digest(byName).equals(expected)) {
+        String expectedDigest = in.readUTF();
+        Map<String, FunctionLibrary> replacementLibraries = decode(in);
+        GlobalStateSync.await(store.enqueueLocalChange(byName -> {
+            if (!digest(byName).equals(expectedDigest)) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other clients are changing the libraries");
             }
             byName.clear();
-            byName.putAll(next);
+            byName.putAll(replacementLibraries);
         }));
         return Body.NONE;
     }

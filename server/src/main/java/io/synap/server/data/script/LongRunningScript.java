@@ -45,7 +45,7 @@ final class LongRunningScript {
         this.interpreter = interpreter;
         this.commandExecutor = commandExecutor;
         this.function = function;
-        this.arguments = commandExecutor.request();
+        this.arguments = commandExecutor.truncatedRequestCopy();
         this.suspension = caller.suspend();
         this.transaction = access.pause();
     }
@@ -78,7 +78,7 @@ final class LongRunningScript {
      * they are loaded.
      */
     void schedule() {
-        HistoryMissException miss = commandExecutor.takeMiss();
+        HistoryMissException miss = commandExecutor.takePendingCacheMiss();
         if (miss == null) {
             EventLoopTimeSlices.scheduleNext(loop.eventLoop(), this::runSlice);
         } else {
@@ -87,7 +87,7 @@ final class LongRunningScript {
     }
 
     private void runSlice() {
-        long lastWriteBefore = access.lastWrite();
+        long lastWriteBefore = access.lastWritePosition();
         try (var _ = loop.scope().enter(caller.client())) {
             if (!resume()) {
                 schedule();
@@ -98,8 +98,8 @@ final class LongRunningScript {
             caller.failed(e);
             return;
         }
-        if (access.lastWrite() != lastWriteBefore) {
-            caller.client().recordWrite(access.lastWrite());
+        if (access.lastWritePosition() != lastWriteBefore) {
+            caller.client().recordWrite(access.lastWritePosition());
         }
         ScriptOutputBuffer result = interpreter.takeResult();
         ended.complete(null);
@@ -108,10 +108,10 @@ final class LongRunningScript {
 
     /** Runs one time slice outside the connection's command batch, and returns whether the script has finished. */
     private boolean resume() {
-        RespReplyEncoder discardedReply = loop.call().reply();
-        access.tick();
+        RespReplyEncoder discardedReply = loop.commandContext().reply();
+        access.refreshClockAndBudget();
         access.beginCommand();
-        discardedReply.begin(/* speaksResp3= */ false, loop.settings().outputBytesMax());
+        discardedReply.beginBatch(/* speaksResp3= */ false, loop.settings().outputBytesMax());
         discardedReply.mark();
         loop.setExecuting(true);
         access.resume(transaction);
@@ -122,7 +122,7 @@ final class LongRunningScript {
         } finally {
             loop.setExecuting(false);
             discardedReply.discard();
-            loop.atomicExecutor().endScript();
+            loop.atomicExecutor().shrinkCaptureBuffer();
             if (interpreter.isSuspended()) {
                 var _ = access.pause();
             } else {

@@ -108,7 +108,7 @@ final class LuaArgumentTables {
         LuaCApi.replace(frame.state, global.stackIndex);
         frame.push(global.name);
         LuaCApi.pushValue(frame.state, global.stackIndex);
-        LuaCApi.set(frame.state, globalsIndex);
+        LuaCApi.rawSet(frame.state, globalsIndex);
         global.length = length;
     }
 
@@ -116,7 +116,7 @@ final class LuaArgumentTables {
         for (int i = from; i < to; i++) {
             frame.checkNotStopped();
             frame.push(arguments.address(i), arguments.length(i));
-            LuaCApi.setAt(frame.state, table, i - from + 1);
+            LuaCApi.rawSetAt(frame.state, table, i - from + 1);
         }
     }
 }

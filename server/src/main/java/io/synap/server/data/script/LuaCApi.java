@@ -43,19 +43,19 @@ final class LuaCApi {
     private static final MethodHandle NEW_STATE = NativeLuaLoader.function("luaL_newstate", "()J");
 
     private static final MethodHandle CLOSE = NativeLuaLoader.function("lua_close", "(J)V");
-    private static final MethodHandle PROTECTED_OPEN = NativeLuaLoader.function("lua_cpcall", "(JJJ)I");
+    private static final MethodHandle PROTECTED_CALL_C = NativeLuaLoader.function("lua_cpcall", "(JJJ)I");
     private static final MethodHandle LOAD = NativeLuaLoader.function("luaL_loadbuffer", "(JJJJ)I");
     private static final MethodHandle PROTECTED_CALL = NativeLuaLoader.function("lua_pcall", "(JIII)I");
-    private static final MethodHandle PUSH_THREAD = NativeLuaLoader.function("lua_newthread", "(J)J");
+    private static final MethodHandle NEW_THREAD = NativeLuaLoader.function("lua_newthread", "(J)J");
     private static final MethodHandle RESUME = NativeLuaLoader.function("lua_resume", "(JI)I");
     private static final MethodHandle YIELD = NativeLuaLoader.leaf("lua_yield", "(JI)I");
     private static final MethodHandle MOVE = NativeLuaLoader.leaf("lua_xmove", "(JJI)V");
-    private static final MethodHandle COLLECT = NativeLuaLoader.function("lua_gc", "(JII)I");
+    private static final MethodHandle GC = NativeLuaLoader.function("lua_gc", "(JII)I");
     private static final MethodHandle ALLOCATOR = NativeLuaLoader.leaf("lua_getallocf", "(JJ)J");
     private static final MethodHandle SET_ALLOCATOR = NativeLuaLoader.leaf("lua_setallocf", "(JJJ)V");
     private static final MethodHandle SET_HOOK = NativeLuaLoader.leaf("lua_sethook", "(JJII)I");
-    private static final MethodHandle FIND_FRAME = NativeLuaLoader.leaf("lua_getstack", "(JIJ)I");
-    private static final MethodHandle DESCRIBE_FRAME = NativeLuaLoader.function("lua_getinfo", "(JJJ)I");
+    private static final MethodHandle GET_STACK = NativeLuaLoader.leaf("lua_getstack", "(JIJ)I");
+    private static final MethodHandle GET_INFO = NativeLuaLoader.function("lua_getinfo", "(JJJ)I");
     private static final MethodHandle CHECK_STACK = NativeLuaLoader.function("lua_checkstack", "(JI)I");
     private static final MethodHandle TOP = NativeLuaLoader.leaf("lua_gettop", "(J)I");
     private static final MethodHandle SET_TOP = NativeLuaLoader.leaf("lua_settop", "(JI)V");
@@ -76,10 +76,10 @@ final class LuaCApi {
     private static final MethodHandle PUSH_FUNCTION = NativeLuaLoader.function("lua_pushcclosure", "(JJI)V");
     private static final MethodHandle PUSH_TABLE = NativeLuaLoader.function("lua_createtable", "(JII)V");
     private static final MethodHandle PUSH_METATABLE = NativeLuaLoader.leaf("lua_getmetatable", "(JI)I");
-    private static final MethodHandle GET = NativeLuaLoader.leaf("lua_rawget", "(JI)V");
-    private static final MethodHandle GET_AT = NativeLuaLoader.leaf("lua_rawgeti", "(JII)V");
-    private static final MethodHandle SET = NativeLuaLoader.function("lua_rawset", "(JI)V");
-    private static final MethodHandle SET_AT = NativeLuaLoader.function("lua_rawseti", "(JII)V");
+    private static final MethodHandle RAW_GET = NativeLuaLoader.leaf("lua_rawget", "(JI)V");
+    private static final MethodHandle RAW_GET_AT = NativeLuaLoader.leaf("lua_rawgeti", "(JII)V");
+    private static final MethodHandle RAW_SET = NativeLuaLoader.function("lua_rawset", "(JI)V");
+    private static final MethodHandle RAW_SET_AT = NativeLuaLoader.function("lua_rawseti", "(JII)V");
     private static final MethodHandle NEXT = NativeLuaLoader.leaf("lua_next", "(JI)I");
     private static final MethodHandle ALLOCATE = NativeLuaLoader.pointer("(JJJJJ)J");
 
@@ -102,9 +102,9 @@ final class LuaCApi {
     }
 
     /** Calls a C function, such as a library's {@code luaopen_*}, in protected mode. Returns 0 on success. */
-    static int protectedOpen(long state, long function, long data) {
+    static int protectedCallC(long state, long function, long userData) {
         try {
-            return (int) PROTECTED_OPEN.invokeExact(state, function, data);
+            return (int) PROTECTED_CALL_C.invokeExact(state, function, userData);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -126,9 +126,9 @@ final class LuaCApi {
         }
     }
 
-    static long pushThread(long state) {
+    static long newThread(long state) {
         try {
-            return (long) PUSH_THREAD.invokeExact(state);
+            return (long) NEW_THREAD.invokeExact(state);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -142,7 +142,7 @@ final class LuaCApi {
         }
     }
 
-    static void move(long from, long to, int values) {
+    static void moveBetweenThreads(long from, long to, int values) {
         try {
             MOVE.invokeExact(from, to, values);
         } catch (Throwable e) {
@@ -168,9 +168,9 @@ final class LuaCApi {
         }
     }
 
-    static int collect(long state, int what, int data) {
+    static int controlGc(long state, int option, int argument) {
         try {
-            return (int) COLLECT.invokeExact(state, what, data);
+            return (int) GC.invokeExact(state, option, argument);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -184,9 +184,9 @@ final class LuaCApi {
         }
     }
 
-    static void setAllocator(long state, long function, long data) {
+    static void setAllocator(long state, long function, long userData) {
         try {
-            SET_ALLOCATOR.invokeExact(state, function, data);
+            SET_ALLOCATOR.invokeExact(state, function, userData);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -200,17 +200,17 @@ final class LuaCApi {
         }
     }
 
-    static int findFrame(long state, int level, long debug) {
+    static int getStack(long state, int level, long debug) {
         try {
-            return (int) FIND_FRAME.invokeExact(state, level, debug);
+            return (int) GET_STACK.invokeExact(state, level, debug);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
     }
 
-    static int describeFrame(long state, long what, long debug) {
+    static int getInfo(long state, long what, long debug) {
         try {
-            return (int) DESCRIBE_FRAME.invokeExact(state, what, debug);
+            return (int) GET_INFO.invokeExact(state, what, debug);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -376,50 +376,50 @@ final class LuaCApi {
         }
     }
 
-    static void get(long state, int table) {
+    static void rawGet(long state, int tableIndex) {
         try {
-            GET.invokeExact(state, table);
+            RAW_GET.invokeExact(state, tableIndex);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
     }
 
-    static void getAt(long state, int table, int position) {
+    static void rawGetAt(long state, int tableIndex, int position) {
         try {
-            GET_AT.invokeExact(state, table, position);
+            RAW_GET_AT.invokeExact(state, tableIndex, position);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
     }
 
-    static void set(long state, int table) {
+    static void rawSet(long state, int tableIndex) {
         try {
-            SET.invokeExact(state, table);
+            RAW_SET.invokeExact(state, tableIndex);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
     }
 
-    static void setAt(long state, int table, int position) {
+    static void rawSetAt(long state, int tableIndex, int position) {
         try {
-            SET_AT.invokeExact(state, table, position);
+            RAW_SET_AT.invokeExact(state, tableIndex, position);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
     }
 
-    static int next(long state, int table) {
+    static int next(long state, int tableIndex) {
         try {
-            return (int) NEXT.invokeExact(state, table);
+            return (int) NEXT.invokeExact(state, tableIndex);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
     }
 
     /** Calls the {@code lua_Alloc} function at the address {@code function}. */
-    static long allocate(long function, long data, long block, long oldSize, long size) {
+    static long allocate(long function, long userData, long block, long oldSize, long size) {
         try {
-            return (long) ALLOCATE.invokeExact(function, data, block, oldSize, size);
+            return (long) ALLOCATE.invokeExact(function, userData, block, oldSize, size);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }

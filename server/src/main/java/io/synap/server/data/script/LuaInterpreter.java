@@ -61,7 +61,7 @@ public final class LuaInterpreter {
     private ScriptOutputBuffer result = new ScriptOutputBuffer();
     private final Map<String, Integer> compiledIndexes = new HashMap<>();
     private @Nullable LuaVm currentVm;
-    private long compiledBytes;
+    private long cachedSourceBytes;
     /** An unexpected exception from a builtin, to be rethrown after Lua has returned. */
     private @Nullable Throwable fault;
 
@@ -95,7 +95,7 @@ public final class LuaInterpreter {
 
         @SuppressWarnings("unused") // Lua calls it.
         private static void yieldIfDue(long thread, long event) {
-            LuaCApi.getAt(thread, LuaCApi.REGISTRY, WATCHDOG_SLOT_KEY);
+            LuaCApi.rawGetAt(thread, LuaCApi.REGISTRY, WATCHDOG_SLOT_KEY);
             int slot = (int) LuaCApi.toNumber(thread, -1);
             LuaCApi.setTop(thread, -2);
             ScriptWatchdog.running(slot).control.yieldIfDue(thread);
@@ -104,7 +104,7 @@ public final class LuaInterpreter {
         @SuppressWarnings("unused") // Lua calls it.
         private static int builtin(long state) {
             int code = (int) LuaCApi.toNumber(state, LuaCApi.FIRST_UPVALUE);
-            return ScriptWatchdog.running(code >> BUILTIN_INDEX_BITS).invoke(state, code & 0xff);
+            return ScriptWatchdog.running(code >> BUILTIN_INDEX_BITS).invokeBuiltin(state, code & 0xff);
         }
 
         @SuppressWarnings("unused") // Lua calls it.
@@ -113,11 +113,11 @@ public final class LuaInterpreter {
         }
     }
 
-    static long allocator() {
+    static long checkingAllocatorAddress() {
         return Callbacks.ALLOCATE;
     }
 
-    static long yieldHook() {
+    static long yieldHookAddress() {
         return Callbacks.YIELD;
     }
 
@@ -143,7 +143,7 @@ public final class LuaInterpreter {
      * @throws SynapException if it is not valid Lua
      */
     public void compile(LuaScript script, ScriptLimits limits) {
-        var _ = load(script, /* isLibrary= */ false, limits);
+        var _ = compileAndCache(script, /* isLibrary= */ false, limits);
     }
 
     /**
@@ -151,17 +151,17 @@ public final class LuaInterpreter {
      *
      * @throws SynapException if that fails
      */
-    List<FunctionLibrary.Function> register(LuaScript library, ScriptLimits limits) {
-        var _ = load(library, /* isLibrary= */ true, limits);
-        return List.copyOf(Objects.requireNonNull(currentVm).sandbox().registered());
+    List<FunctionLibrary.Function> loadLibrary(LuaScript library, ScriptLimits limits) {
+        var _ = compileAndCache(library, /* isLibrary= */ true, limits);
+        return List.copyOf(Objects.requireNonNull(currentVm).sandbox().registeredFunctions());
     }
 
     /** Compiles a script or runs a library's code, and returns its index in the table of compiled code. */
-    private int load(LuaScript script, boolean isLibrary, ScriptLimits limits) {
-        LuaVm vm = ensureVm(script, limits);
+    private int compileAndCache(LuaScript script, boolean isLibrary, ScriptLimits limits) {
+        LuaVm vm = ensureVmWithCapacity(script, limits);
         LuaStackFrame frame = vm.frame();
-        vm.sandbox().begin(null, 0);
-        vm.sandbox().registered().clear();
+        vm.sandbox().resetForScript(null, 0);
+        vm.sandbox().registeredFunctions().clear();
         vm.arguments().clear();
         beginExecution(
                 vm,
@@ -170,9 +170,9 @@ public final class LuaInterpreter {
                 new ScriptLimits(LOAD_MILLIS_MAX, LOAD_MILLIS_MAX, limits.bytesMax()));
         // Stays empty if loading succeeds.
         String error = "";
-        int index = compiledIndexes.size() + 1;
+        int compiledIndex = compiledIndexes.size() + 1;
         try {
-            control.guardAllocations();
+            control.installCheckingAllocator();
             LuaCApi.pushValue(vm.state(), isLibrary ? LOAD_LIBRARY_FUNCTION_INDEX : COMPILE_FUNCTION_INDEX);
             frame.push(
                     frame.out.clear().put(script.code()).address() + script.bodyOffset(),
@@ -182,18 +182,18 @@ public final class LuaInterpreter {
             } else if (frame.type(-1) == LuaCApi.STRING) {
                 // The sandbox reports a compile error by returning its message.
                 error = frame.text(-1);
-            } else if (control.reason() == null) {
+            } else if (control.stopReason() == null) {
                 // Code that is loaded again keeps its index.
-                index = compiledIndexes.getOrDefault(script.digest(), index);
-                LuaCApi.setAt(vm.state(), COMPILED_TABLE_INDEX, index);
-                compiledIndexes.put(script.digest(), index);
-                compiledBytes += script.code().length;
+                compiledIndex = compiledIndexes.getOrDefault(script.digest(), compiledIndex);
+                LuaCApi.rawSetAt(vm.state(), COMPILED_TABLE_INDEX, compiledIndex);
+                compiledIndexes.put(script.digest(), compiledIndex);
+                cachedSourceBytes += script.code().length;
             }
         } finally {
             endExecution(vm, limits);
         }
-        if (control.reason() != null) {
-            error = control.reason() == ScriptStopReason.MEMORY
+        if (control.stopReason() != null) {
+            error = control.stopReason() == ScriptStopReason.MEMORY
                     ? memoryError(limits)
                     : isLibrary
                             ? "Error registering functions: ERR FUNCTION LOAD timeout"
@@ -202,7 +202,7 @@ public final class LuaInterpreter {
         if (!error.isEmpty()) {
             throw LuaScript.error(error);
         }
-        return index;
+        return compiledIndex;
     }
 
     /**
@@ -214,22 +214,22 @@ public final class LuaInterpreter {
      */
     public boolean run(ScriptInvocation call, ScriptCommandHost host, boolean mayYield, ScriptLimits limits) {
         Integer cachedIndex = compiledIndexes.get(call.script().digest());
-        int index = cachedIndex != null
+        int compiledIndex = cachedIndex != null
                 ? cachedIndex
-                : load(call.script(), !call.function().isEmpty(), limits);
+                : compileAndCache(call.script(), !call.function().isEmpty(), limits);
         LuaVm vm = Objects.requireNonNull(currentVm);
-        vm.sandbox().begin(host, call.seed());
+        vm.sandbox().resetForScript(host, call.seed());
         if (coroutine == 0) {
-            coroutine = LuaCApi.pushThread(vm.state());
+            coroutine = LuaCApi.newThread(vm.state());
             LuaCApi.replace(vm.state(), COROUTINE_INDEX);
         }
         beginExecution(vm, coroutine, mayYield, limits);
         // One concatenation can allocate a lot before the watchdog notices, so check allocations from the start.
         if (call.script().hasManyConcats()) {
-            control.guardAllocations();
+            control.installCheckingAllocator();
         }
         result.clear();
-        return runSlice(vm, call, index);
+        return runSlice(vm, call, compiledIndex);
     }
 
     /** Continues the script that has yielded. Returns false if it yields again. */
@@ -245,15 +245,16 @@ public final class LuaInterpreter {
     /**
      * Runs the script until it finishes or yields, and returns whether it has finished.
      *
-     * @param index the index of the compiled script to start; 0 to continue the suspended script
+     * @param compiledIndex the index of the compiled script to start; 0 to continue the suspended script
      */
-    private boolean runSlice(LuaVm vm, ScriptInvocation call, int index) {
+    private boolean runSlice(LuaVm vm, ScriptInvocation call, int compiledIndex) {
         ScriptLimits limits = control.limits();
         suspended = null;
         try {
-            int status = index == 0 ? resumeSuspended(vm) : start(vm, pushCall(vm, call, index));
+            int status =
+                    compiledIndex == 0 ? resumeSuspended(vm) : startCoroutine(vm, pushCall(vm, call, compiledIndex));
             if (status == LuaCApi.YIELDED) {
-                control.suspend();
+                control.markSuspended();
                 suspended = call;
                 return false;
             }
@@ -265,7 +266,7 @@ public final class LuaInterpreter {
                 endExecution(vm, limits);
             }
         }
-        ScriptStopReason reason = control.reason();
+        ScriptStopReason reason = control.stopReason();
         if (reason != null) {
             writeErrorReply("ERR " + stopMessage(reason, limits) + " script: " + call.name() + ".");
         }
@@ -276,23 +277,23 @@ public final class LuaInterpreter {
      * Starts the coroutine with a function and its arguments from the stack. Returns the status of {@code lua_resume}:
      * 0, YIELDED or an error code.
      */
-    private int start(LuaVm vm, int arguments) {
-        LuaCApi.move(vm.state(), coroutine, arguments + 1);
-        return resumeCoroutine(vm, arguments);
+    private int startCoroutine(LuaVm vm, int argumentCount) {
+        LuaCApi.moveBetweenThreads(vm.state(), coroutine, argumentCount + 1);
+        return resumeCoroutine(vm, argumentCount);
     }
 
     private int resumeSuspended(LuaVm vm) {
         int builtin = postponedBuiltin;
         postponedBuiltin = -1;
         // Retry the postponed builtin first. A negative count means that it has yielded again.
-        int results = builtin < 0 ? 0 : invoke(coroutine, builtin);
-        return results < 0 ? LuaCApi.YIELDED : resumeCoroutine(vm, results);
+        int resultCount = builtin < 0 ? 0 : invokeBuiltin(coroutine, builtin);
+        return resultCount < 0 ? LuaCApi.YIELDED : resumeCoroutine(vm, resultCount);
     }
 
     /** Resumes the coroutine with values from its own stack. */
-    private int resumeCoroutine(LuaVm vm, int values) {
+    private int resumeCoroutine(LuaVm vm, int valueCount) {
         control.mayRefuseAllocation = true;
-        int status = LuaCApi.resume(coroutine, values);
+        int status = LuaCApi.resume(coroutine, valueCount);
         control.mayRefuseAllocation = false;
         vm.frame().state = vm.state();
         return status;
@@ -301,13 +302,13 @@ public final class LuaInterpreter {
     private void writeResult(LuaVm vm, ScriptInvocation call, boolean succeeded) {
         if (succeeded) {
             LuaCApi.setTop(coroutine, 1);
-            LuaCApi.move(coroutine, vm.state(), 1);
+            LuaCApi.moveBetweenThreads(coroutine, vm.state(), 1);
             vm.sandbox().writeResult(result, call.resp3());
             return;
         }
         long failedCoroutine = coroutine;
         coroutine = 0;
-        if (control.reason() == null) {
+        if (control.stopReason() == null) {
             vm.sandbox().recordCoroutineFailure(failedCoroutine);
             String location = vm.sandbox().errorLocation();
             writeErrorReply(vm.sandbox().error() + " script: " + call.name()
@@ -335,37 +336,37 @@ public final class LuaInterpreter {
     }
 
     /** Pushes the function, and returns the number of arguments that follow it. */
-    private static int pushCall(LuaVm vm, ScriptInvocation call, int index) {
+    private static int pushCall(LuaVm vm, ScriptInvocation call, int compiledIndex) {
         if (call.function().isEmpty()) {
             vm.arguments().setGlobals(call);
-            LuaCApi.getAt(vm.state(), COMPILED_TABLE_INDEX, index);
+            LuaCApi.rawGetAt(vm.state(), COMPILED_TABLE_INDEX, compiledIndex);
             return 0;
         }
         vm.arguments().clear();
-        LuaCApi.getAt(vm.state(), COMPILED_TABLE_INDEX, index);
+        LuaCApi.rawGetAt(vm.state(), COMPILED_TABLE_INDEX, compiledIndex);
         vm.frame().push(call.function());
-        LuaCApi.get(vm.state(), -2);
+        LuaCApi.rawGet(vm.state(), -2);
         return vm.arguments().push(call);
     }
 
     /** Calls the function on the stack with {@code lua_pcall}, and returns whether it succeeded. */
-    private boolean callProtected(LuaVm vm, int arguments) {
+    private boolean callProtected(LuaVm vm, int argumentCount) {
         control.mayRefuseAllocation = true;
-        int status = LuaCApi.protectedCall(vm.state(), arguments, 1, ERROR_HANDLER_INDEX);
+        int status = LuaCApi.protectedCall(vm.state(), argumentCount, 1, ERROR_HANDLER_INDEX);
         control.mayRefuseAllocation = false;
         vm.frame().state = vm.state();
         return status == 0;
     }
 
     /** Executes a builtin that a script has called. It must not throw, because its caller can be native code. */
-    private int invoke(long state, int builtin) {
+    private int invokeBuiltin(long state, int builtin) {
         LuaVm vm = Objects.requireNonNull(currentVm);
         LuaStackFrame frame = vm.frame();
         control.mayRefuseAllocation = false;
         frame.state = state;
         control.callingCoroutine = state;
         try {
-            return control.reason() == null ? callOrRaise(vm, builtin) : 0;
+            return control.stopReason() == null ? callOrRaise(vm, builtin) : 0;
         } catch (ScriptOutputBuffer.Full | OutOfMemoryError e) {
             control.stop(ScriptStopReason.MEMORY);
         } catch (Throwable e) { // Rethrown by endExecution(), after Lua has returned.
@@ -381,11 +382,11 @@ public final class LuaInterpreter {
     private int callOrRaise(LuaVm vm, int builtin) {
         LuaStackFrame frame = vm.frame();
         try {
-            int results = vm.sandbox().call(builtin);
+            int resultCount = vm.sandbox().callBuiltin(builtin);
             // Only the top-level coroutine's builtin is retried here. For a nested coroutine, sandbox.lua retries the
             // command in the parent.
-            postponedBuiltin = results < 0 && frame.state == coroutine ? builtin : -1;
-            return results;
+            postponedBuiltin = resultCount < 0 && frame.state == coroutine ? builtin : -1;
+            return resultCount;
         } catch (LuaError e) {
             LuaCApi.setTop(frame.state, 0);
             if (e.isReply()) {
@@ -396,7 +397,7 @@ public final class LuaInterpreter {
             }
             // Lua raises the pushed value as an error after this upcall has returned, so that no longjmp crosses a Java
             // frame.
-            control.raise(frame.state);
+            control.raiseErrorOnReturn(frame.state);
             return 1;
         }
     }
@@ -421,13 +422,13 @@ public final class LuaInterpreter {
         }
         // Discard the whole state if the script ran out of memory or an allocation was refused.
         if (heapMayHaveGrown
-                && control.reason() != null
-                && (control.hasRefusedAllocation() || control.reason() == ScriptStopReason.MEMORY)) {
+                && control.stopReason() != null
+                && (control.hasRefusedAllocation() || control.stopReason() == ScriptStopReason.MEMORY)) {
             close();
         } else if (heapMayHaveGrown && control.usedBytes() > Math.min(GC_THRESHOLD_BYTES, limits.bytesMax() / 2)) {
             // Collect this script's garbage, so that it does not count toward the next script's memory limit.
             vm.arguments().clear();
-            LuaCApi.collect(vm.state(), LUA_GCCOLLECT, 0);
+            LuaCApi.controlGc(vm.state(), LUA_GCCOLLECT, 0);
         }
         vm.frame().out.clear();
         Throwable failed = fault;
@@ -441,10 +442,10 @@ public final class LuaInterpreter {
      * Returns a Lua state with capacity for another script. The state is recreated if it holds {@link #COMPILED_MAX}
      * scripts, if their source would exceed 1/16 of the memory limit, or if its heap exceeds half of that limit.
      */
-    private LuaVm ensureVm(LuaScript next, ScriptLimits limits) {
+    private LuaVm ensureVmWithCapacity(LuaScript next, ScriptLimits limits) {
         if (currentVm != null
                 && (compiledIndexes.size() >= COMPILED_MAX
-                        || compiledBytes + next.code().length > limits.bytesMax() / 16
+                        || cachedSourceBytes + next.code().length > limits.bytesMax() / 16
                         || control.usedBytes() > limits.bytesMax() / 2)) {
             close();
         }
@@ -456,7 +457,7 @@ public final class LuaInterpreter {
             frame.state = state;
             control.attach(state, slot);
             frame.push(slot);
-            LuaCApi.setAt(state, LuaCApi.REGISTRY, WATCHDOG_SLOT_KEY);
+            LuaCApi.rawSetAt(state, LuaCApi.REGISTRY, WATCHDOG_SLOT_KEY);
             LuaSandbox sandbox = new LuaSandbox(frame, control);
             sandbox.install(Callbacks.BUILTIN, slot << BUILTIN_INDEX_BITS, FIXED_STACK_SLOTS);
             LuaArgumentTables arguments = new LuaArgumentTables(frame, GLOBALS_INDEX, COROUTINE_INDEX + 1);
@@ -481,6 +482,6 @@ public final class LuaInterpreter {
         currentVm = null;
         coroutine = 0;
         compiledIndexes.clear();
-        compiledBytes = 0;
+        cachedSourceBytes = 0;
     }
 }

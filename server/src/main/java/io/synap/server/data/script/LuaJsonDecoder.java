@@ -104,7 +104,7 @@ final class LuaJsonDecoder {
                 frame.setField();
             } else {
                 parseValue(token, depth + 1);
-                LuaCApi.setAt(frame.state, -2, i);
+                LuaCApi.rawSetAt(frame.state, -2, i);
             }
             token = nextToken();
             if (token == end) {

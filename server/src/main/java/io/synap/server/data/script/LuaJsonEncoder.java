@@ -113,7 +113,7 @@ final class LuaJsonEncoder {
         }
         for (int i = 1; i <= maxIndex; i++) {
             out.put(i == 1 ? '[' : ',');
-            LuaCApi.getAt(frame.state, table, i);
+            LuaCApi.rawGetAt(frame.state, table, i);
             writeValue(table + 1, depth);
             frame.pop(1);
         }

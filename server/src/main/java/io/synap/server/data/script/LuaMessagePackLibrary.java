@@ -119,7 +119,7 @@ final class LuaMessagePackLibrary {
         if (isArray) {
             writeHeader(count, 16, FIXARRAY, ARRAY16);
             for (int i = 1; i <= count; i++) {
-                LuaCApi.getAt(frame.state, table, i);
+                LuaCApi.rawGetAt(frame.state, table, i);
                 write(top + 1, depth);
                 frame.pop(1);
             }
@@ -208,7 +208,7 @@ final class LuaMessagePackLibrary {
                 read(depth + 1);
                 frame.setCheckedField();
             } else {
-                LuaCApi.setAt(frame.state, -2, i);
+                LuaCApi.rawSetAt(frame.state, -2, i);
             }
         }
     }

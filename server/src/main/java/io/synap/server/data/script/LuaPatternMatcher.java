@@ -43,15 +43,15 @@ final class LuaPatternMatcher {
             return matchEnd == FAILED ? frame.pushNil() : pushCaptures(matchEnd, /* defaultToWholeMatch= */ true);
         });
         // Builtins named own.* are private helpers of sandbox.lua.
-        builtins.put("own.gsub", _ -> nextMatch(true));
-        builtins.put("own.gmatch", _ -> nextMatch(false));
+        builtins.put("own.gsub", _ -> pushNextMatch(true));
+        builtins.put("own.gmatch", _ -> pushNextMatch(false));
     }
 
     /**
      * Reads the subject, and returns the address at which the search begins. Lua's start index is 1-based, and a
      * negative one counts from the end.
      */
-    private long begin() {
+    private long loadSubjectAndGetStart() {
         subject = frame.bytes(1);
         int length = frame.length();
         subjectEnd = subject + length;
@@ -73,16 +73,16 @@ final class LuaPatternMatcher {
     }
 
     /** Pushes the range of the next match, and its captures or the whole match. Used by gsub and gmatch. */
-    private int nextMatch(boolean allowAnchor) {
+    private int pushNextMatch(boolean allowAnchor) {
         long matchEnd = search(allowAnchor);
         return matchEnd == FAILED ? 0 : pushRange(matchEnd) + pushCaptures(matchEnd, /* defaultToWholeMatch= */ true);
     }
 
     private long searchPlain(long text, int length) {
         captureCount = 0;
-        for (matchStart = begin(); matchStart + length <= subjectEnd; matchStart++) {
+        for (matchStart = loadSubjectAndGetStart(); matchStart + length <= subjectEnd; matchStart++) {
             frame.checkNotStopped();
-            if (RawMemory.same(matchStart, text, length)) {
+            if (RawMemory.contentEquals(matchStart, text, length)) {
                 return matchStart + length;
             }
         }
@@ -90,7 +90,7 @@ final class LuaPatternMatcher {
     }
 
     private long search(boolean allowAnchor) {
-        matchStart = begin();
+        matchStart = loadSubjectAndGetStart();
         long pattern = frame.bytes(2);
         boolean isAnchored = allowAnchor && byteAt(pattern) == '^';
         for (; ; matchStart++) {
@@ -159,13 +159,15 @@ final class LuaPatternMatcher {
                 at = matchBackReference(at, second - '1');
                 item += 2;
             } else {
-                long next = endOfClass(item);
-                int quantifier = byteAt(next);
+                long classEnd = endOfClass(item);
+                int quantifier = byteAt(classEnd);
                 if (quantifier == '?' || quantifier == '*' || quantifier == '+' || quantifier == '-') {
-                    return quantifier == '-' ? matchLazy(at, item, next, depth) : matchGreedy(at, item, next, depth);
+                    return quantifier == '-'
+                            ? matchLazy(at, item, classEnd, depth)
+                            : matchGreedy(at, item, classEnd, depth);
                 }
-                at = matchesSingle(at, item, next) ? at + 1 : FAILED;
-                item = next;
+                at = matchesOneCharacter(at, item, classEnd) ? at + 1 : FAILED;
+                item = classEnd;
             }
         }
         return FAILED;
@@ -178,7 +180,7 @@ final class LuaPatternMatcher {
     private long matchGreedy(long from, long item, long quantifier, int depth) {
         long maxEnd = byteAt(quantifier) == '?' ? from + 1 : subjectEnd;
         long at = from;
-        while (at < maxEnd && matchesSingle(at, item, quantifier)) {
+        while (at < maxEnd && matchesOneCharacter(at, item, quantifier)) {
             at++;
         }
         long matchEnd = FAILED;
@@ -191,7 +193,7 @@ final class LuaPatternMatcher {
     private long matchLazy(long from, long item, long quantifier, int depth) {
         for (long at = from; ; at++) {
             long matchEnd = match(at, quantifier + 1, depth + 1);
-            if (matchEnd != FAILED || !matchesSingle(at, item, quantifier)) {
+            if (matchEnd != FAILED || !matchesOneCharacter(at, item, quantifier)) {
                 return matchEnd;
             }
         }
@@ -211,16 +213,16 @@ final class LuaPatternMatcher {
     }
 
     private long endCapture(long at, long rest, int depth) {
-        int last = captureCount - 1;
-        while (last >= 0 && captureLengths[last] != CAPTURE_UNFINISHED) {
-            last--;
+        int openCaptureIndex = captureCount - 1;
+        while (openCaptureIndex >= 0 && captureLengths[openCaptureIndex] != CAPTURE_UNFINISHED) {
+            openCaptureIndex--;
         }
-        if (last < 0) {
+        if (openCaptureIndex < 0) {
             throw new LuaError("invalid pattern capture");
         }
-        captureLengths[last] = (int) (at - captureStarts[last]);
+        captureLengths[openCaptureIndex] = (int) (at - captureStarts[openCaptureIndex]);
         long matchEnd = match(at, rest, depth + 1);
-        captureLengths[last] = matchEnd == FAILED ? CAPTURE_UNFINISHED : captureLengths[last];
+        captureLengths[openCaptureIndex] = matchEnd == FAILED ? CAPTURE_UNFINISHED : captureLengths[openCaptureIndex];
         return matchEnd;
     }
 
@@ -229,7 +231,7 @@ final class LuaPatternMatcher {
             throw new LuaError("invalid capture index");
         }
         int length = captureLengths[index];
-        return length >= 0 && length <= subjectEnd - at && RawMemory.same(captureStarts[index], at, length)
+        return length >= 0 && length <= subjectEnd - at && RawMemory.contentEquals(captureStarts[index], at, length)
                 ? at + length
                 : FAILED;
     }
@@ -277,12 +279,12 @@ final class LuaPatternMatcher {
         return at + 1;
     }
 
-    private boolean matchesSingle(long at, long item, long next) {
+    private boolean matchesOneCharacter(long at, long item, long classEnd) {
         return at < subjectEnd
                 && switch (byteAt(item)) {
                     case '.' -> true;
                     case '%' -> isInClass(byteAt(at), byteAt(item + 1));
-                    case '[' -> isInSet(byteAt(at), item, next - 1);
+                    case '[' -> isInSet(byteAt(at), item, classEnd - 1);
                     default -> byteAt(item) == byteAt(at);
                 };
     }
@@ -291,18 +293,18 @@ final class LuaPatternMatcher {
     private boolean isInSet(int character, long set, long last) {
         frame.checkNotStopped();
         boolean isNegated = byteAt(set + 1) == '^';
-        boolean found = false;
-        for (long at = set + (isNegated ? 2 : 1); at < last && !found; at++) {
+        boolean isMember = false;
+        for (long at = set + (isNegated ? 2 : 1); at < last && !isMember; at++) {
             if (byteAt(at) == '%') {
-                found = isInClass(character, byteAt(++at));
+                isMember = isInClass(character, byteAt(++at));
             } else if (byteAt(at + 1) == '-' && at + 2 < last) {
-                found = byteAt(at) <= character && character <= byteAt(at + 2);
+                isMember = byteAt(at) <= character && character <= byteAt(at + 2);
                 at += 2;
             } else {
-                found = byteAt(at) == character;
+                isMember = byteAt(at) == character;
             }
         }
-        return found != isNegated;
+        return isMember != isNegated;
     }
 
     /**
@@ -311,12 +313,12 @@ final class LuaPatternMatcher {
      */
     private static boolean isInClass(int character, int name) {
         boolean isNegated = name >= 'A' && name <= 'Z';
-        int kind = isNegated ? name + ('a' - 'A') : name;
-        if ("acdlpsuwxz".indexOf(kind) < 0) {
+        int classLetter = isNegated ? name + ('a' - 'A') : name;
+        if ("acdlpsuwxz".indexOf(classLetter) < 0) {
             return name == character;
         }
-        boolean found = character < 0x80
-                && switch (kind) {
+        boolean isMember = character < 0x80
+                && switch (classLetter) {
                     case 'a' -> Character.isLetter(character);
                     case 'c' -> Character.isISOControl(character);
                     case 'd' -> Character.isDigit(character);
@@ -328,6 +330,6 @@ final class LuaPatternMatcher {
                     case 'x' -> HexFormat.isHexDigit(character);
                     default -> character == 0;
                 };
-        return found != isNegated;
+        return isMember != isNegated;
     }
 }

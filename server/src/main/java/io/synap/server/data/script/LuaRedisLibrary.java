@@ -35,25 +35,25 @@ final class LuaRedisLibrary {
     private int loggedLines;
 
     /** Whether the last postponed command came from {@code redis.call}, which raises error replies as Lua errors. */
-    private boolean postponedRaises;
+    private boolean postponedCallRaisesErrors;
 
     /** The native address of the next byte of the RESP reply that is being converted. */
     private long replyPosition;
 
     void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
-        builtins.put("redis.call", frame -> call(frame, /* raises= */ true));
-        builtins.put("redis.pcall", frame -> call(frame, /* raises= */ false));
-        builtins.put("own.postponed_raises", frame -> frame.push(postponedRaises));
+        builtins.put("redis.call", frame -> callCommand(frame, /* raises= */ true));
+        builtins.put("redis.pcall", frame -> callCommand(frame, /* raises= */ false));
+        builtins.put("own.postponed_raises", frame -> frame.push(postponedCallRaisesErrors));
         builtins.put("redis.acl_check_cmd", this::aclCheck);
         builtins.put("redis.setresp", this::setProtocol);
         builtins.put("redis.log", this::log);
         builtins.put("redis.sha1hex", LuaRedisLibrary::sha1);
-        builtins.put("redis.set_repl", LuaRedisLibrary::setReplication);
-        builtins.put("redis.error_reply", frame -> reply(frame, /* isError= */ true));
-        builtins.put("redis.status_reply", frame -> reply(frame, /* isError= */ false));
+        builtins.put("redis.set_repl", LuaRedisLibrary::validateReplicationFlags);
+        builtins.put("redis.error_reply", frame -> pushStatusOrErrorTable(frame, /* isError= */ true));
+        builtins.put("redis.status_reply", frame -> pushStatusOrErrorTable(frame, /* isError= */ false));
     }
 
-    void begin(@Nullable ScriptCommandHost scriptHost) {
+    void resetForScript(@Nullable ScriptCommandHost scriptHost) {
         host = scriptHost;
         resp3 = false;
         loggedLines = 0;
@@ -63,19 +63,19 @@ final class LuaRedisLibrary {
         return resp3;
     }
 
-    private ScriptCommandHost host() {
+    private ScriptCommandHost requireHost() {
         if (host == null) {
             throw LuaError.reply("ERR commands cannot be called while a library is loaded");
         }
         return host;
     }
 
-    private int call(LuaStackFrame frame, boolean raises) {
-        String error = readCommand(frame);
+    private int callCommand(LuaStackFrame frame, boolean raises) {
+        String error = tryReadCommand(frame);
         if (error == null) {
-            replyPosition = host().call(command, resp3);
+            replyPosition = requireHost().call(command, resp3);
             if (replyPosition == ScriptCommandHost.POSTPONED) {
-                postponedRaises = raises;
+                postponedCallRaisesErrors = raises;
                 // The arguments stay on the stack for the retry.
                 return LuaCApi.yieldValues(frame.state, frame.top());
             }
@@ -83,7 +83,7 @@ final class LuaRedisLibrary {
                 pushReply(frame);
                 return 1;
             }
-            error = errorLine();
+            error = readErrorLine();
         }
         if (raises) {
             throw LuaError.reply(error);
@@ -92,19 +92,19 @@ final class LuaRedisLibrary {
     }
 
     private int aclCheck(LuaStackFrame frame) {
-        String error = readCommand(frame);
+        String error = tryReadCommand(frame);
         if (error != null) {
             throw LuaError.reply(error);
         }
-        replyPosition = host().checkAcl(command);
+        replyPosition = requireHost().checkAcl(command);
         if (RawMemory.getByte(replyPosition) == '-') {
-            throw LuaError.reply(errorLine());
+            throw LuaError.reply(readErrorLine());
         }
         return frame.push(RawMemory.getByte(replyPosition + 1) == '1');
     }
 
     /** Copies the Lua arguments into {@link #command}. Returns an error line, or null on success. */
-    private @Nullable String readCommand(LuaStackFrame frame) {
+    private @Nullable String tryReadCommand(LuaStackFrame frame) {
         int count = frame.top();
         if (count == 0) {
             return "ERR Please specify at least one argument for this redis lib call";
@@ -126,7 +126,7 @@ final class LuaRedisLibrary {
         return null;
     }
 
-    private String errorLine() {
+    private String readErrorLine() {
         long start = replyPosition + 1;
         return LuaStackFrame.text(start, skipLine());
     }
@@ -202,7 +202,7 @@ final class LuaRedisLibrary {
             LuaCApi.pushTable(frame.state, count, 0);
             for (int i = 1; i <= count; i++) {
                 pushReply(frame);
-                LuaCApi.setAt(frame.state, -2, i);
+                LuaCApi.rawSetAt(frame.state, -2, i);
             }
         }
     }
@@ -233,7 +233,7 @@ final class LuaRedisLibrary {
     }
 
     /** Implements {@code redis.set_repl}, which only validates its flags: every write is logged and replicated. */
-    private static int setReplication(LuaStackFrame frame) {
+    private static int validateReplicationFlags(LuaStackFrame frame) {
         if (frame.top() != 1) {
             throw LuaError.reply("ERR redis.set_repl() requires one argument.");
         }
@@ -281,7 +281,7 @@ final class LuaRedisLibrary {
     }
 
     /** Implements {@code redis.error_reply} and {@code redis.status_reply}. */
-    private static int reply(LuaStackFrame frame, boolean isError) {
+    private static int pushStatusOrErrorTable(LuaStackFrame frame, boolean isError) {
         if (frame.top() != 1 || frame.type(1) != LuaCApi.STRING) {
             return frame.pushError("ERR wrong number or type of arguments");
         }

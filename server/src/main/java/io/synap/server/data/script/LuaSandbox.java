@@ -27,10 +27,10 @@ final class LuaSandbox {
     private static final int RAND48_SEED_LOW_BITS = 0x330e;
 
     /** The chunk name of {@code sandbox.lua} in error locations. */
-    static final String NAME = "sandbox";
+    static final String SOURCE_NAME = "sandbox";
 
-    private static final long CHUNK_NAME = NativeLuaLoader.constant("=" + NAME);
-    private static final Pattern SANDBOX_LOCATION = Pattern.compile(NAME + ":\\d+: ");
+    private static final long CHUNK_NAME_ADDRESS = NativeLuaLoader.constant("=" + SOURCE_NAME);
+    private static final Pattern SANDBOX_LOCATION = Pattern.compile(SOURCE_NAME + ":\\d+: ");
     private static final long RANDOM_MASK = (1L << 48) - 1;
 
     private final LuaStackFrame frame;
@@ -40,7 +40,7 @@ final class LuaSandbox {
     private final ScriptResultWriter resultWriter;
 
     /** The functions that the library being loaded has registered. */
-    private final List<FunctionLibrary.Function> registered = new ArrayList<>();
+    private final List<FunctionLibrary.Function> registeredFunctions = new ArrayList<>();
 
     private final String[] qualifiedNames;
     private final String[] names;
@@ -63,7 +63,7 @@ final class LuaSandbox {
         builtinsByPath.put("own.compiled", LuaVarargStackCheck::patchChunk);
         builtinsByPath.put("own.registered", _ -> registerFunction());
         builtinsByPath.put("math.random", _ -> random());
-        builtinsByPath.put("math.randomseed", _ -> seed());
+        builtinsByPath.put("math.randomseed", _ -> setRandomSeed());
         redis.addTo(builtinsByPath);
         json.addTo(builtinsByPath);
         LuaMessagePackLibrary.addTo(builtinsByPath);
@@ -84,14 +84,14 @@ final class LuaSandbox {
     void install(long callback, int upvalueBase, int resultCount) {
         long state = frame.state;
         for (String library : List.of("base", "table", "string", "math")) {
-            LuaCApi.protectedOpen(state, NativeLuaLoader.address("luaopen_" + library), 0);
+            LuaCApi.protectedCallC(state, NativeLuaLoader.address("luaopen_" + library), 0);
         }
         try (InputStream in = NativeLuaLoader.resource("sandbox.lua")) {
             frame.out.clear().put(in.readAllBytes());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        requireSuccess(LuaCApi.load(state, frame.out.address(), frame.out.length(), CHUNK_NAME));
+        requireSuccess(LuaCApi.load(state, frame.out.address(), frame.out.length(), CHUNK_NAME_ADDRESS));
         LuaCApi.pushTable(state, 0, qualifiedNames.length);
         for (int i = 0; i < qualifiedNames.length; i++) {
             frame.push(qualifiedNames[i]);
@@ -115,8 +115,8 @@ final class LuaSandbox {
      *
      * @param host null while code is being loaded
      */
-    void begin(@Nullable ScriptCommandHost host, long seed) {
-        redis.begin(host);
+    void resetForScript(@Nullable ScriptCommandHost host, long seed) {
+        redis.resetForScript(host);
         json.reset();
         randomState = seed;
         // The fallback in case the error handler fails before it records the real error.
@@ -124,7 +124,7 @@ final class LuaSandbox {
         errorLocation = "";
     }
 
-    int call(int builtin) {
+    int callBuiltin(int builtin) {
         frame.name = names[builtin];
         return builtins[builtin].call(frame);
     }
@@ -143,8 +143,8 @@ final class LuaSandbox {
         return errorLocation;
     }
 
-    List<FunctionLibrary.Function> registered() {
-        return registered;
+    List<FunctionLibrary.Function> registeredFunctions() {
+        return registeredFunctions;
     }
 
     /**
@@ -155,13 +155,13 @@ final class LuaSandbox {
         frame.state = coroutine;
         errorLocation = frame.innermostLocation();
         frame.state = main;
-        LuaCApi.move(coroutine, main, 1);
+        LuaCApi.moveBetweenThreads(coroutine, main, 1);
         recordError(frame.top());
     }
 
     /** The Lua error handler, which records the error and its location. */
     private int onUncaughtError() {
-        control.clearRaise(frame.state);
+        control.removeErrorHook(frame.state);
         errorLocation = frame.innermostLocation();
         recordError(1);
         return 1;
@@ -185,9 +185,9 @@ final class LuaSandbox {
      * the sandbox's source location.
      */
     private int onErrorCaught() {
-        control.clearRaise(frame.state);
+        control.removeErrorHook(frame.state);
         if (frame.type(1) == LuaCApi.STRING
-                && LuaStackFrame.text(frame.bytes(1), NAME.length()).equals(NAME)) {
+                && LuaStackFrame.text(frame.bytes(1), SOURCE_NAME.length()).equals(SOURCE_NAME)) {
             frame.push(replaceSandboxLocation(frame.text(1), ""));
         }
         return 1;
@@ -207,12 +207,12 @@ final class LuaSandbox {
 
     /** Makes a suspended coroutine raise its next resume value as an error. */
     private int raiseOnResume() {
-        control.raise(LuaCApi.toThread(frame.state, 1));
+        control.raiseErrorOnReturn(LuaCApi.toThread(frame.state, 1));
         return 0;
     }
 
     private int enableAllocationChecks() {
-        control.guardAllocations();
+        control.installCheckingAllocator();
         return 0;
     }
 
@@ -225,13 +225,16 @@ final class LuaSandbox {
                     : Optional.empty();
             flags.add(flag.orElseThrow(() -> LuaError.reply("ERR unknown flag given")));
         }
-        if (registered.size() >= FunctionLibrary.FUNCTIONS_MAX) {
+        if (registeredFunctions.size() >= FunctionLibrary.FUNCTIONS_MAX) {
             throw LuaError.reply("ERR a library can have at most " + FunctionLibrary.FUNCTIONS_MAX + " functions");
         }
-        if (registered.stream().mapToLong(FunctionLibrary.Function::bytes).sum() > FunctionLibraryStore.BYTES_MAX) {
+        if (registeredFunctions.stream()
+                        .mapToLong(FunctionLibrary.Function::bytes)
+                        .sum()
+                > FunctionLibraryStore.BYTES_MAX) {
             throw LuaError.reply("ERR " + FunctionLibraryStore.TOO_LARGE);
         }
-        registered.add(new FunctionLibrary.Function(
+        registeredFunctions.add(new FunctionLibrary.Function(
                 frame.text(1), frame.type(2) == LuaCApi.STRING ? frame.text(2) : null, flags));
         return 0;
     }
@@ -257,7 +260,7 @@ final class LuaSandbox {
     }
 
     /** Implements {@code math.randomseed} like POSIX srand48. */
-    private int seed() {
+    private int setRandomSeed() {
         randomState = (long) frame.number(1) << 16 | RAND48_SEED_LOW_BITS;
         return 0;
     }

@@ -60,7 +60,7 @@ final class LuaStackFrame {
 
     /** Throws if the script was stopped. Builtins call this in loops that can run long. */
     void checkNotStopped() {
-        if (control.reason() != null) {
+        if (control.stopReason() != null) {
             throw new LuaError("the script was stopped");
         }
     }
@@ -141,7 +141,7 @@ final class LuaStackFrame {
     /** Pushes a field of a table, without metamethods, and returns its type. The index must be positive. */
     int field(int table, LuaStringConstant key) {
         push(key);
-        LuaCApi.get(state, table);
+        LuaCApi.rawGet(state, table);
         return type(-1);
     }
 
@@ -153,7 +153,7 @@ final class LuaStackFrame {
 
     /** Takes a key and a value from the stack, and stores them in the table below. */
     void setField() {
-        LuaCApi.set(state, -3);
+        LuaCApi.rawSet(state, -3);
     }
 
     /** Like {@link #setField}, but throws a {@link LuaError} if the key is nil or NaN. */
@@ -216,7 +216,7 @@ final class LuaStackFrame {
     int push(long address, int length) {
         // Start checking the memory limit before a large allocation.
         if (length > LARGE_BYTES) {
-            control.guardAllocations();
+            control.installCheckingAllocator();
         }
         LuaCApi.pushText(state, address, length);
         return 1;
@@ -239,7 +239,7 @@ final class LuaStackFrame {
      * user code.
      */
     String callerLocation() {
-        if (LuaCApi.findFrame(state, 1, scratchAddress) == 0) {
+        if (LuaCApi.getStack(state, 1, scratchAddress) == 0) {
             return "";
         }
         return location();
@@ -247,7 +247,7 @@ final class LuaStackFrame {
 
     /** Like {@link #callerLocation}, but for the innermost frame of user code. */
     String innermostLocation() {
-        for (int level = 0; level < LEVELS_MAX && LuaCApi.findFrame(state, level, scratchAddress) != 0; level++) {
+        for (int level = 0; level < LEVELS_MAX && LuaCApi.getStack(state, level, scratchAddress) != 0; level++) {
             String location = location();
             if (!location.isEmpty()) {
                 return location;
@@ -258,9 +258,9 @@ final class LuaStackFrame {
 
     /** Formats the call frame in {@link #scratch} as {@code source:line}; empty if it is not user code. */
     private String location() {
-        LuaCApi.describeFrame(state, SOURCE_AND_LINE, scratchAddress);
+        LuaCApi.getInfo(state, SOURCE_AND_LINE, scratchAddress);
         int line = RawMemory.getInt(scratchAddress + CURRENT_LINE_OFFSET);
         String source = text(scratchAddress + SHORT_SOURCE_OFFSET, LUA_IDSIZE);
-        return line <= 0 || source.equals(LuaSandbox.NAME) ? "" : source + ":" + line;
+        return line <= 0 || source.equals(LuaSandbox.SOURCE_NAME) ? "" : source + ":" + line;
     }
 }

@@ -38,9 +38,12 @@ final class RespFunctionCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ScriptDescriptors.FCALL, ScriptRunner.withKeyAuthorization(call -> run(call, /* readOnly= */ false)));
         table.add(
-                ScriptDescriptors.FCALL_RO, ScriptRunner.withKeyAuthorization(call -> run(call, /* readOnly= */ true)));
+                ScriptDescriptors.FCALL,
+                ScriptRunner.withKeyAuthorization(call -> callFunction(call, /* readOnly= */ false)));
+        table.add(
+                ScriptDescriptors.FCALL_RO,
+                ScriptRunner.withKeyAuthorization(call -> callFunction(call, /* readOnly= */ true)));
         table.add(
                 ScriptDescriptors.FUNCTION,
                 new SubcommandDispatcher("FUNCTION")
@@ -70,9 +73,9 @@ final class RespFunctionCommands {
                                 call -> scripts.kill(call, /* functions= */ true)));
     }
 
-    private void run(RespCommandContext call, boolean readOnly) {
+    private void callFunction(RespCommandContext call, boolean readOnly) {
         FunctionLibraryStore.ResolvedFunction resolved =
-                libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
+                libraries.find(call.arguments().latin1Prefix(1, NAME_BYTES_MAX));
         if (resolved == null) {
             throw RespCommandContext.error("Function not found");
         }
@@ -100,7 +103,7 @@ final class RespFunctionCommands {
             if (call.access().isInTransaction()) {
                 throw RespCommandEntry.notAllowedInTransaction();
             }
-            call.access().ensureServing();
+            call.access().requireCanLogWrite();
             handler.execute(call);
         };
     }
@@ -115,7 +118,7 @@ final class RespFunctionCommands {
         boolean replaces = call.count() > 3;
         FunctionLibrary library = FunctionLibrary.of(
                 RespScriptCommands.code(call, call.count() - 1), runner.interpreter(), scripts.limits());
-        change(call, List.of(library), reply -> reply.bulk(library.name()), byName -> {
+        enqueueChangeAndSuspend(call, List.of(library), reply -> reply.bulk(library.name()), byName -> {
             if (putAndCheckConflict(byName, library) && !replaces) {
                 throw RespCommandContext.error("Library '" + library.name() + "' already exists");
             }
@@ -133,8 +136,8 @@ final class RespFunctionCommands {
     }
 
     private void delete(RespCommandContext call) {
-        String name = call.arguments().latin1(2, LuaScript.BYTES_MAX);
-        change(call, List.of(), RespReplyEncoder::ok, byName -> {
+        String name = call.arguments().latin1Prefix(2, LuaScript.BYTES_MAX);
+        enqueueChangeAndSuspend(call, List.of(), RespReplyEncoder::ok, byName -> {
             // If shard groups share the libraries, the same DELETE may already have arrived through another group.
             if (byName.remove(name) == null && !libraries.isShared()) {
                 throw RespCommandContext.error("Library not found");
@@ -149,7 +152,7 @@ final class RespFunctionCommands {
         if (!RespScriptCommands.hasValidFlushMode(call)) {
             throw RespCommandContext.error("FUNCTION FLUSH only supports SYNC|ASYNC option");
         }
-        change(call, List.of(), RespReplyEncoder::ok, Map::clear);
+        enqueueChangeAndSuspend(call, List.of(), RespReplyEncoder::ok, Map::clear);
     }
 
     private void restore(RespCommandContext call) {
@@ -162,8 +165,8 @@ final class RespFunctionCommands {
             throw RespCommandContext.error(
                     "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
-        List<FunctionLibrary> restored = parseDumpPayload(call.arguments().bytes(2));
-        change(call, restored, RespReplyEncoder::ok, byName -> {
+        List<FunctionLibrary> restored = loadLibrariesFromDump(call.arguments().bytes(2));
+        enqueueChangeAndSuspend(call, restored, RespReplyEncoder::ok, byName -> {
             if (flushes) {
                 byName.clear();
             }
@@ -175,7 +178,7 @@ final class RespFunctionCommands {
         });
     }
 
-    private List<FunctionLibrary> parseDumpPayload(byte[] payload) {
+    private List<FunctionLibrary> loadLibrariesFromDump(byte[] payload) {
         if (!RdbDumpPayload.isIntact(ByteBuffer.wrap(payload))) {
             throw RespCommandContext.error("DUMP payload version or checksum are wrong");
         }
@@ -202,24 +205,24 @@ final class RespFunctionCommands {
      *
      * @param added the libraries whose memory the queued change holds
      */
-    private void change(
+    private void enqueueChangeAndSuspend(
             RespCommandContext call,
             List<FunctionLibrary> added,
             Consumer<RespReplyEncoder> replyWriter,
             Consumer<Map<String, FunctionLibrary>> change) {
-        long bytes = call.arguments().bytesFrom(0)
+        long bytes = call.arguments().totalLengthFrom(0)
                 + added.stream().mapToLong(FunctionLibrary::bytes).sum();
-        CompletionStage<?> done = libraries.change(bytes, change);
+        CompletionStage<?> done = libraries.enqueueChange(bytes, change);
         call.caller().suspend().completeAfter(done, (reply, _) -> replyWriter.accept(reply));
     }
 
     /** Requires administrator permission, because the code of a library can contain secrets. */
-    private static void requireCodeAccess(RespCommandContext call) {
+    private static void requirePermissionToReadCode(RespCommandContext call) {
         call.accessFilter().permissions().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
     }
 
     private void dump(RespCommandContext call) {
-        requireCodeAccess(call);
+        requirePermissionToReadCode(call);
         call.reply()
                 .bulk(RdbDumpPayload.ofLibraries(libraries.all().values().stream()
                         .map(library -> library.script().code())
@@ -232,7 +235,7 @@ final class RespFunctionCommands {
         int index = 2;
         while (index < call.count()) {
             if (!withCode && call.is(index, "WITHCODE")) {
-                requireCodeAccess(call);
+                requirePermissionToReadCode(call);
                 withCode = true;
             } else if (pattern != null || !call.is(index, "LIBRARYNAME")) {
                 throw RespCommandContext.error(
@@ -241,7 +244,7 @@ final class RespFunctionCommands {
                 throw RespCommandContext.error("library name argument was not given");
             } else {
                 pattern = new Glob(call.arguments()
-                        .latin1(index, NAME_BYTES_MAX)
+                        .latin1Prefix(index, NAME_BYTES_MAX)
                         .toLowerCase(Locale.ROOT)
                         .getBytes(StandardCharsets.ISO_8859_1));
             }
@@ -311,15 +314,15 @@ final class RespFunctionCommands {
 
     private static void writeRunningFunction(RespCommandContext call, LongRunningScript running) {
         // The arguments belong to another client, so non-administrators see only the command and the function name.
-        int shown = call.accessFilter().permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)
+        int visibleArgumentCount = call.accessFilter().permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)
                 ? running.arguments().size()
                 : 2;
         RespReplyEncoder reply = call.reply();
         reply.map(3);
         reply.field("name", running.function());
         reply.bulk("command");
-        reply.array(shown);
-        for (int i = 0; i < shown; i++) {
+        reply.array(visibleArgumentCount);
+        for (int i = 0; i < visibleArgumentCount; i++) {
             reply.bulk(running.arguments().get(i));
         }
         reply.field("duration_ms", running.elapsedMillis());

@@ -36,7 +36,9 @@ public final class ScriptCache {
         /** Returns the script with this code; null unless it is cached and was passed to {@link #remember}. */
         public @Nullable LuaScript findByCode(long address, int length) {
             LuaScript script = byCode[slot(address, length)];
-            return script != null && script.isCached && RawMemory.same(address, length, script.code()) ? script : null;
+            return script != null && script.isCached && RawMemory.contentEquals(address, length, script.code())
+                    ? script
+                    : null;
         }
 
         public void remember(long address, LuaScript script) {
@@ -52,7 +54,7 @@ public final class ScriptCache {
             }
             int slot = slot(address, length);
             LuaScript script = byDigest[slot];
-            if (script != null && script.isCached && RawMemory.same(address, length, digests[slot])) {
+            if (script != null && script.isCached && RawMemory.contentEquals(address, length, digests[slot])) {
                 return script;
             }
             digests[slot] = RawMemory.toArray(address, length);

@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScriptCommandExecutor implements ScriptCommandHost {
 
-    private static final String NOT_LOCAL = "ERR Script attempted to access a non local key in a cluster node";
+    private static final String NON_LOCAL_KEY_ERROR =
+            "ERR Script attempted to access a non local key in a cluster node";
 
     /**
      * Further commands that Redis refuses in scripts. They are listed here because the catalogue has no flags for
@@ -94,7 +95,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
      * @param declaredSlot the hash slot of the declared keys
      * @param oneSlot whether all commands of the script must use one slot
      */
-    void begin(
+    void resetForScript(
             RespCaller scriptCaller,
             ScriptInvocation invocation,
             boolean isReadOnly,
@@ -118,7 +119,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
      * loaded from disk. Returns null if the script was preempted instead.
      */
     @Nullable
-    HistoryMissException takeMiss() {
+    HistoryMissException takePendingCacheMiss() {
         HistoryMissException miss = pendingMiss;
         pendingMiss = null;
         return miss;
@@ -128,7 +129,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
      * Returns the EVAL or FCALL arguments, truncated as in the slow log. The first call copies them, so it must come
      * before a suspended script is resumed.
      */
-    List<byte[]> request() {
+    List<byte[]> truncatedRequestCopy() {
         if (requestCopy == null) {
             requestCopy = SlowLog.truncateArguments(Objects.requireNonNull(request));
         }
@@ -143,56 +144,59 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     public long call(RespArguments arguments, boolean resp3) {
         RespCommandEntry command = loop.commands().find(arguments);
         if (command == null) {
-            return error("ERR Unknown Redis command called from script");
+            return encodeErrorReply("ERR Unknown Redis command called from script");
         }
         if (!command.acceptsArgumentCount(arguments.count())) {
-            return error("ERR Wrong number of args calling Redis command from script");
+            return encodeErrorReply("ERR Wrong number of args calling Redis command from script");
         }
         if (command.spec().has(RedisCommandFlag.NOSCRIPT)
                 || (!command.spec().keys().hasKeys() && NOSCRIPT_COMMANDS.contains(command.lowerName()))) {
-            return error("ERR This Redis command is not allowed from script");
+            return encodeErrorReply("ERR This Redis command is not allowed from script");
         }
         boolean writes = command.writes() || command.publishes();
         if (writes && readOnly) {
-            return error("ERR Write commands are not allowed from read-only scripts.");
+            return encodeErrorReply("ERR Write commands are not allowed from read-only scripts.");
         }
         if (caller().client().isClusterAware()) {
             int commandSlot = CrossSlotCheck.slotOf(command, arguments);
             if (commandSlot == CrossSlotCheck.SEVERAL) {
-                return error(NOT_LOCAL);
+                return encodeErrorReply(NON_LOCAL_KEY_ERROR);
             }
             if (requiresSingleSlot && CrossSlotCheck.merge(slot, commandSlot) == CrossSlotCheck.SEVERAL) {
-                return error("ERR Script attempted to access keys that do not hash to the same slot");
+                return encodeErrorReply("ERR Script attempted to access keys that do not hash to the same slot");
             }
             slot = CrossSlotCheck.merge(slot, commandSlot);
         }
         if (command.writes() && isRefusedByBackpressure(command, arguments)) {
             access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), /* isReceive= */ false);
-            return error("QUEUEFULL a queue to which this script publishes is above its max_depth or max_bytes");
+            return encodeErrorReply(
+                    "QUEUEFULL a queue to which this script publishes is above its max_depth or max_bytes");
         }
-        // From its first write on, SCRIPT KILL cannot stop the script. beginWriting returns false if it was already
+        // From its first write on, SCRIPT KILL cannot stop the script. tryBeginWriting returns false if it was already
         // stopped.
-        if (writes && !hasWritten && !control.beginWriting()) {
-            return error("ERR the script was stopped");
+        if (writes && !hasWritten && !control.tryBeginWriting()) {
+            return encodeErrorReply("ERR the script was stopped");
         }
         hasWritten |= writes;
-        int operationsBefore = access.transaction().operations();
-        long reply = executeAndCaptureReply(command, arguments, resp3);
+        int operationsBefore = access.transaction().operationCount();
+        long replyAddress = executeAndCaptureReply(command, arguments, resp3);
         if (command.spec().family() == CommandFamily.QUEUE
-                && access.transaction().operations() != operationsBefore) {
+                && access.transaction().operationCount() != operationsBefore) {
             updateBackpressure(command, Bytes.of(arguments.bytes(1)));
         }
-        return reply != POSTPONED && RawMemory.getByte(reply) == '-' ? rewriteError(reply) : reply;
+        return replyAddress != POSTPONED && RawMemory.getByte(replyAddress) == '-'
+                ? rewriteError(replyAddress)
+                : replyAddress;
     }
 
     /** Records an overshoot of this queue, or clears it if the script also consumes from the queue. */
     private void updateBackpressure(RespCommandEntry command, Bytes queue) {
         if (CONSUMER_COMMANDS.contains(command.lowerName())) {
             if (consumedQueues.add(queue) && backpressure.hasOvershoots(scriptName)) {
-                backpressure.remove(scriptName, request(), queue);
+                backpressure.remove(scriptName, truncatedRequestCopy(), queue);
             }
         } else if (access.transaction().hasQueueOvershoot() && !consumedQueues.contains(queue)) {
-            backpressure.add(scriptName, request(), queue);
+            backpressure.add(scriptName, truncatedRequestCopy(), queue);
         }
     }
 
@@ -201,7 +205,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             return false;
         }
         Bytes queue = command.spec().family() == CommandFamily.QUEUE ? Bytes.of(arguments.bytes(1)) : null;
-        return backpressure.refuses(access, scriptName, request(), queue);
+        return backpressure.refuses(access, scriptName, truncatedRequestCopy(), queue);
     }
 
     /**
@@ -211,14 +215,14 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     private long executeAndCaptureReply(RespCommandEntry command, RespArguments arguments, boolean resp3) {
         RespClientState client = caller().client();
         int clientDatabase = client.database();
-        client.select(database);
+        client.selectDatabase(database);
         control.setInCommand(true);
-        boolean suspends = control.canSuspendInCommand(access.transaction().allowsSuspension());
+        boolean canSuspend = control.canSuspendInCommand(access.transaction().allowsSuspension());
         // A late miss is a cache miss when the script can no longer be restarted. The script then yields if it can, and
         // otherwise blocks.
-        access.historyReader().setLateMiss(suspends ? LateMiss.SUSPEND : LateMiss.BLOCK);
+        access.historyReader().setLateMissPolicy(canSuspend ? LateMiss.SUSPEND : LateMiss.BLOCK);
         try {
-            return loop.atomicExecutor().capture(caller(), command, arguments, resp3);
+            return loop.atomicExecutor().executeAndCaptureReply(caller(), command, arguments, resp3);
         } catch (HistoryMissException e) {
             // If the script can still be restarted, the caller loads the events and runs it again.
             if (!access.historyReader().isTooLateToRetry()) {
@@ -227,11 +231,11 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             pendingMiss = e;
             return POSTPONED;
         } finally {
-            access.historyReader().setLateMiss(LateMiss.FAIL);
+            access.historyReader().setLateMissPolicy(LateMiss.FAIL);
             control.setInCommand(false);
             database = client.database();
-            client.select(clientDatabase);
-            access.select(clientDatabase);
+            client.selectDatabase(clientDatabase);
+            access.selectDatabase(clientDatabase);
         }
     }
 
@@ -239,41 +243,43 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
      * Rewrites redirection and permission errors. A client must not see a redirection, because it would follow it and
      * run the script again.
      */
-    private long rewriteError(long reply) {
+    private long rewriteError(long replyAddress) {
         // Strip the leading '-' and the trailing CRLF.
         String line = new String(
-                RawMemory.toArray(reply + 1, loop.atomicExecutor().capturedLength() - 3), StandardCharsets.ISO_8859_1);
+                RawMemory.toArray(replyAddress + 1, loop.atomicExecutor().capturedLength() - 3),
+                StandardCharsets.ISO_8859_1);
         if (line.startsWith("MOVED ") || line.startsWith("CROSSSLOT ") || line.startsWith("TRYAGAIN ")) {
-            return error(NOT_LOCAL);
+            return encodeErrorReply(NON_LOCAL_KEY_ERROR);
         }
         return line.startsWith("NOPERM ")
-                ? error("ERR ACL failure in script: " + line.substring("NOPERM ".length()))
-                : reply;
+                ? encodeErrorReply("ERR ACL failure in script: " + line.substring("NOPERM ".length()))
+                : replyAddress;
     }
 
     @Override
     public long checkAcl(RespArguments arguments) {
         RespCommandEntry command = loop.commands().find(arguments);
         if (command == null) {
-            return error("ERR Invalid command passed to redis.acl_check_cmd()");
+            return encodeErrorReply("ERR Invalid command passed to redis.acl_check_cmd()");
         }
         ClientIdentity identity = caller().client().identity();
         ResourceAccessFilter filter = ResourceAccessFilter.of(command.spec(), identity.permissions());
         boolean isAllowed = AccessControl.isPermitted(command.spec(), identity)
                 && command.resourceNameIndexes(arguments).stream()
-                        .allMatch(name -> filter.contains(arguments.address(name), arguments.length(name)));
+                        .allMatch(argumentIndex ->
+                                filter.contains(arguments.address(argumentIndex), arguments.length(argumentIndex)));
         if (command.publishesToRoom()) {
             isAllowed &= filter.permissions()
                     .allows(PermissionDomain.STREAM, Permission.WRITE, arguments.address(1), arguments.length(1));
         }
-        return line(isAllowed ? ":1" : ":0");
+        return encodeReplyLine(isAllowed ? ":1" : ":0");
     }
 
-    private long error(String message) {
-        return line("-" + message);
+    private long encodeErrorReply(String message) {
+        return encodeReplyLine("-" + message);
     }
 
-    private long line(String text) {
+    private long encodeReplyLine(String text) {
         return replyBuffer.clear().put(text + "\r\n").address();
     }
 }

@@ -13,7 +13,7 @@ import java.util.Locale;
 /** The commands on scripts and functions. Each command that a script calls needs its own permissions. Immutable. */
 public final class ScriptDescriptors {
     /** Argument 2 is {@code numkeys}, and the keys follow it. */
-    private static final KeySpec KEYS = KeySpec.NONE.counted(2);
+    private static final KeySpec KEYS = KeySpec.NONE.withNumKeysAt(2);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SCRIPT);
 
@@ -35,12 +35,12 @@ public final class ScriptDescriptors {
         return command(name, summary)
                 .redis(name, -3, KEYS, RedisCommandFlag.NOSCRIPT)
                 .with(CommandTrait.RETURNS_DATA)
-                .retried(RetrySafety.NEVER);
+                .withRetrySafety(RetrySafety.NEVER);
     }
 
     private static CommandSpec command(String name, String summary) {
-        return ALL.other(Permission.READ, "script." + name.toLowerCase(Locale.ROOT), summary)
-                .unnamed();
+        return ALL.declare(Permission.READ, "script." + name.toLowerCase(Locale.ROOT), summary)
+                .notCallableByName();
     }
 
     private static CommandSpec readOnlyScriptCommand(String name, String summary) {

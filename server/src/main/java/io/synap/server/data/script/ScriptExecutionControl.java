@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Stopping: Lua's own {@code lua_error} becomes the debug hook of every instruction. The error thus crosses no
  *       Java frame, and {@code pcall} cannot suppress it.
- *   <li>Memory: a script starts with Lua's native allocator, which is fast but unchecked. {@link #guardAllocations}
+ *   <li>Memory: a script starts with Lua's native allocator, which is fast but unchecked. {@link #installCheckingAllocator}
  *       switches to a checking allocator in Java when the watchdog first sees the script, or when the script could
  *       allocate much in one step.
  *   <li>Preemption: a debug hook makes the script yield. Each nested coroutine gets that hook, so they yield one after
@@ -71,7 +71,7 @@ public final class ScriptExecutionControl {
     private long nativeAllocator;
     private boolean isRunning;
 
-    /** Whether the checking allocator is installed, from {@link #guardAllocations} until {@link #end}. */
+    /** Whether the checking allocator is installed, from {@link #installCheckingAllocator} until {@link #end}. */
     private boolean checksAllocations;
 
     private boolean hasWritten;
@@ -90,7 +90,7 @@ public final class ScriptExecutionControl {
     // The times at which the watchdog first saw the script and its current slice; 0 if it has not yet.
     private long firstSeenNanos;
     private long sliceSeenNanos;
-    private long lastWatchNanos;
+    private long lastTickNanos;
 
     // The following fields are used only by the interpreter's thread.
     /**
@@ -121,25 +121,25 @@ public final class ScriptExecutionControl {
         LuaCApi.setAllocator(state, nativeAllocator, interpreterSlot);
     }
 
-    synchronized void begin(long thread, boolean yields, ScriptLimits scriptLimits) {
-        coroutines[0] = thread;
+    synchronized void begin(long coroutine, boolean isPreemptible, ScriptLimits scriptLimits) {
+        coroutines[0] = coroutine;
         limits = scriptLimits;
         reason = null;
         raisingCoroutine = 0;
         firstSeenNanos = 0;
         hasWritten = false;
         isRunning = true;
-        beginSlice(yields);
+        beginSlice(isPreemptible);
     }
 
-    synchronized void beginSlice(boolean yields) {
-        mayYield = yields;
+    synchronized void beginSlice(boolean isPreemptible) {
+        mayYield = isPreemptible;
         mustYield = false;
         isSuspended = false;
         sliceSeenNanos = 0;
     }
 
-    synchronized void suspend() {
+    synchronized void markSuspended() {
         isSuspended = true;
     }
 
@@ -171,7 +171,7 @@ public final class ScriptExecutionControl {
     }
 
     /** Returns why the current or last script was stopped; null if it was not. */
-    public @Nullable ScriptStopReason reason() {
+    public @Nullable ScriptStopReason stopReason() {
         return reason;
     }
 
@@ -179,8 +179,8 @@ public final class ScriptExecutionControl {
      * Marks the start or end of a command. Its time does not count toward {@link ScriptStopReason#LOOP_TIME} if the
      * script can yield afterwards.
      */
-    public void setInCommand(boolean executes) {
-        isInCommand = executes;
+    public void setInCommand(boolean inCommand) {
+        isInCommand = inCommand;
     }
 
     /**
@@ -194,7 +194,7 @@ public final class ScriptExecutionControl {
     }
 
     /** Called before the first write of a script; false if it was stopped. */
-    public synchronized boolean beginWriting() {
+    public synchronized boolean tryBeginWriting() {
         hasWritten = true;
         return reason == null;
     }
@@ -210,7 +210,7 @@ public final class ScriptExecutionControl {
             return false;
         }
         reason = reason == null ? stopReason : reason;
-        guardAllocations();
+        installCheckingAllocator();
         for (int i = 0; i <= depth; i++) {
             LuaCApi.setHook(coroutines[i], Native.ERROR, HOOK_ALL, 1);
         }
@@ -218,10 +218,10 @@ public final class ScriptExecutionControl {
     }
 
     /** Installs the allocator that checks every further allocation of the script against the memory limit. */
-    synchronized void guardAllocations() {
+    synchronized void installCheckingAllocator() {
         if (isRunning && !checksAllocations) {
             checksAllocations = true;
-            LuaCApi.setAllocator(state, LuaInterpreter.allocator(), interpreterSlot);
+            LuaCApi.setAllocator(state, LuaInterpreter.checkingAllocatorAddress(), interpreterSlot);
         }
     }
 
@@ -235,10 +235,10 @@ public final class ScriptExecutionControl {
         }
         firstSeenNanos = firstSeenNanos == 0 ? nowNanos : firstSeenNanos;
         // Time spent in commands or suspended does not count toward the slice, so the slice's start moves forward.
-        long commandNanos = mayYield && isInCommand ? nowNanos - lastWatchNanos : 0;
+        long commandNanos = mayYield && isInCommand ? nowNanos - lastTickNanos : 0;
         sliceSeenNanos = sliceSeenNanos == 0 || isSuspended ? nowNanos : sliceSeenNanos + commandNanos;
-        lastWatchNanos = nowNanos;
-        guardAllocations();
+        lastTickNanos = nowNanos;
+        installCheckingAllocator();
         // Setting a hook races with the running thread's instruction counter, so the hook is set again on every tick.
         if (reason != null || TimeUnit.NANOSECONDS.toMillis(nowNanos - firstSeenNanos) >= limits.millisMax()) {
             stop(ScriptStopReason.TIME);
@@ -247,36 +247,36 @@ public final class ScriptExecutionControl {
             stop(ScriptStopReason.LOOP_TIME);
         } else if (mayYield && !isSuspended && firstSeenNanos != nowNanos) {
             // The script has been running since at least the previous tick.
-            preempt();
+            requestYield();
         }
         return true;
     }
 
-    private void preempt() {
+    private void requestYield() {
         mustYield = true;
         for (int i = 0; i <= depth; i++) {
             if (coroutines[i] != raisingCoroutine) {
-                LuaCApi.setHook(coroutines[i], LuaInterpreter.yieldHook(), HOOK_COUNT, 1);
+                LuaCApi.setHook(coroutines[i], LuaInterpreter.yieldHookAddress(), HOOK_COUNT, 1);
             }
         }
     }
 
     /**
-     * The debug hook that {@link #preempt} installs. It yields if Lua allows that at this instruction, and otherwise
+     * The debug hook that {@link #requestYield} installs. It yields if Lua allows that at this instruction, and otherwise
      * tries again later. In the next time slice it removes itself.
      */
-    synchronized void yieldIfDue(long thread) {
+    synchronized void yieldIfDue(long coroutine) {
         if (reason != null) {
             return;
         }
-        LuaCApi.setHook(thread, LuaInterpreter.yieldHook(), mustYield ? HOOK_COUNT : 0, YIELD_INSTRUCTIONS);
-        if (mustYield && LuaCApi.isYieldable(thread)) {
-            var _ = LuaCApi.yieldValues(thread, 0);
+        LuaCApi.setHook(coroutine, LuaInterpreter.yieldHookAddress(), mustYield ? HOOK_COUNT : 0, YIELD_INSTRUCTIONS);
+        if (mustYield && LuaCApi.isYieldable(coroutine)) {
+            var _ = LuaCApi.yieldValues(coroutine, 0);
         }
     }
 
     long usedBytes() {
-        return (long) LuaCApi.collect(state, GC_COUNT_KIB, 0) << 10;
+        return (long) LuaCApi.controlGc(state, GC_COUNT_KIB, 0) << 10;
     }
 
     /**
@@ -285,8 +285,8 @@ public final class ScriptExecutionControl {
      */
     private void setAggressiveGc(boolean aggressive) {
         isGcAggressive = aggressive;
-        LuaCApi.collect(state, GC_SET_PAUSE, aggressive ? AGGRESSIVE_GC_PAUSE_PERCENT : DEFAULT_GC_PAUSE_PERCENT);
-        LuaCApi.collect(state, GC_SET_STEP_MUL, aggressive ? AGGRESSIVE_GC_STEP_PERCENT : DEFAULT_GC_STEP_PERCENT);
+        LuaCApi.controlGc(state, GC_SET_PAUSE, aggressive ? AGGRESSIVE_GC_PAUSE_PERCENT : DEFAULT_GC_PAUSE_PERCENT);
+        LuaCApi.controlGc(state, GC_SET_STEP_MUL, aggressive ? AGGRESSIVE_GC_STEP_PERCENT : DEFAULT_GC_STEP_PERCENT);
     }
 
     /**
@@ -311,19 +311,19 @@ public final class ScriptExecutionControl {
     }
 
     /** Raises the value on top of the stack as an error when the running Java function has returned. */
-    synchronized void raise(long thread) {
-        guardAllocations();
+    synchronized void raiseErrorOnReturn(long coroutine) {
+        installCheckingAllocator();
         if (reason == null) {
-            raisingCoroutine = thread;
-            LuaCApi.setHook(thread, Native.ERROR, HOOK_RETURN, 0);
+            raisingCoroutine = coroutine;
+            LuaCApi.setHook(coroutine, Native.ERROR, HOOK_RETURN, 0);
         }
     }
 
-    /** Removes the hook of {@link #raise} after the error was caught. */
-    synchronized void clearRaise(long thread) {
-        if (reason == null && raisingCoroutine == thread) {
+    /** Removes the hook of {@link #raiseErrorOnReturn} after the error was caught. */
+    synchronized void removeErrorHook(long coroutine) {
+        if (reason == null && raisingCoroutine == coroutine) {
             raisingCoroutine = 0;
-            LuaCApi.setHook(thread, 0, 0, 0);
+            LuaCApi.setHook(coroutine, 0, 0, 0);
         }
     }
 
@@ -334,19 +334,19 @@ public final class ScriptExecutionControl {
      */
     synchronized int enterCoroutine(LuaStackFrame frame) {
         frame.checkNotStopped();
-        long thread = LuaCApi.toThread(frame.state, 1);
-        if (thread == 0) {
+        long coroutine = LuaCApi.toThread(frame.state, 1);
+        if (coroutine == 0) {
             throw frame.badArgument(1, "coroutine expected");
         }
         if (depth == COROUTINES_MAX) {
             throw new LuaError("C stack overflow");
         }
-        guardAllocations();
+        installCheckingAllocator();
         // Lua ends the process if it cannot grow the stack of a coroutine that is not running.
-        LuaCApi.checkStack(thread, frame.top());
+        LuaCApi.checkStack(coroutine, frame.top());
         LuaCApi.pushValue(frame.state, 1);
-        LuaCApi.setAt(frame.state, LuaCApi.REGISTRY, depth + 1);
-        coroutines[depth + 1] = thread;
+        LuaCApi.rawSetAt(frame.state, LuaCApi.REGISTRY, depth + 1);
+        coroutines[depth + 1] = coroutine;
         return depth++;
     }
 
@@ -354,7 +354,7 @@ public final class ScriptExecutionControl {
         raisingCoroutine = 0;
         for (; depth > outerDepth; depth--) {
             frame.pushNil();
-            LuaCApi.setAt(frame.state, LuaCApi.REGISTRY, depth);
+            LuaCApi.rawSetAt(frame.state, LuaCApi.REGISTRY, depth);
         }
     }
 }

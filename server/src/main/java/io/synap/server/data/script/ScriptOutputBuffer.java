@@ -40,7 +40,7 @@ public final class ScriptOutputBuffer {
     public ScriptOutputBuffer clear() {
         length = 0;
         if (capacity > RETAINED_BYTES_MAX) {
-            buffer.shrinkTo(RETAINED_BYTES_MAX);
+            buffer.releaseIfLargerThan(RETAINED_BYTES_MAX);
             address = buffer.address();
             capacity = buffer.capacity();
         }
@@ -53,7 +53,7 @@ public final class ScriptOutputBuffer {
             if (length + bytes > bytesMax) {
                 throw new Full();
             }
-            address = buffer.ensure(length + bytes, length);
+            address = buffer.ensureCapacity(length + bytes, length);
             capacity = Math.min(buffer.capacity(), bytesMax);
         }
         length += (int) bytes;

@@ -95,7 +95,7 @@ final class ScriptQueueBackpressure {
         int shard = HashSlots.shardOf(queue);
         try {
             return access.transaction().isShardAllowed(shard)
-                    && access.openAt(shard).queues().exceedsBounds(queue);
+                    && access.openShardOrPlaceholder(shard).queues().exceedsBounds(queue);
         } finally {
             access.close();
         }

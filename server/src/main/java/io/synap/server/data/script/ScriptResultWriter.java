@@ -68,7 +68,7 @@ final class ScriptResultWriter {
         } else if (hasField(table, LuaStringConstant.OK, LuaCApi.STRING)) {
             writeLine(out, '+', frame.text(-1));
         } else if (hasField(table, LuaStringConstant.DOUBLE, LuaCApi.NUMBER)) {
-            writeNumber(out, ',', Double.isNaN(frame.number(-1)) ? "nan" : DoubleTextCodec.of(frame.number(-1)));
+            writeNumber(out, ',', Double.isNaN(frame.number(-1)) ? "nan" : DoubleTextCodec.format(frame.number(-1)));
         } else if (hasField(table, LuaStringConstant.BIG_NUMBER, LuaCApi.STRING)) {
             writeNumber(out, '(', frame.text(-1));
         } else if (hasField(table, LuaStringConstant.VERBATIM, LuaCApi.TABLE)
@@ -138,7 +138,7 @@ final class ScriptResultWriter {
     /** Pushes an array element directly above the table, and returns its Lua type. */
     private int pushElement(int table, int position) {
         LuaCApi.setTop(frame.state, table);
-        LuaCApi.getAt(frame.state, table, position);
+        LuaCApi.rawGetAt(frame.state, table, position);
         return frame.type(-1);
     }
 }

@@ -53,7 +53,7 @@ final class ScriptRunner {
                     : Math.min(call.integerOr(2, 0), call.count() - ScriptInvocation.FIRST_KEY);
             for (int i = 0; i < keysToCheck; i++) {
                 // Reading a key throws if the client may not access it.
-                var _ = call.key(ScriptInvocation.FIRST_KEY + i);
+                var _ = call.checkedKeyAddress(ScriptInvocation.FIRST_KEY + i);
             }
             handler.execute(call);
         };
@@ -88,7 +88,7 @@ final class ScriptRunner {
         long shardMask = 0;
         int slot = CrossSlotCheck.NONE;
         for (int i = ScriptInvocation.FIRST_KEY; i < ScriptInvocation.FIRST_KEY + keyCount; i++) {
-            slot = HashSlots.slotOf(call.key(i), call.length(i));
+            slot = HashSlots.slotOf(call.checkedKeyAddress(i), call.length(i));
             shardMask |= 1L << HashSlots.shardOfSlot(slot);
         }
         boolean readOnly = isReadCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
@@ -96,7 +96,7 @@ final class ScriptRunner {
             checkFlags(call, flags, isReadCommand);
         }
         // If the write-ahead log is full, the command is postponed and runs again later.
-        if (!readOnly && !call.hasLogSpace(RespCommandEntry.logBytes(call.arguments()))) {
+        if (!readOnly && !call.ensureLogSpaceOrPostpone(RespCommandEntry.logBytes(call.arguments()))) {
             return;
         }
         ScriptInvocation invocation = new ScriptInvocation(
@@ -110,7 +110,7 @@ final class ScriptRunner {
                 if (!readOnly) {
                     // Deleting a stream also deletes its Kafka-style consumer groups, so lock their shards before the
                     // script starts.
-                    access.rooms().lockExclusiveGroups();
+                    access.rooms().lockExclusiveGroupShards();
                 }
                 access.transaction().restrictTo(shardMask);
             }
@@ -123,20 +123,20 @@ final class ScriptRunner {
                 access.transaction().markAdmitted();
             }
             boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
-            commandExecutor.begin(call.caller(), invocation, readOnly, slot, oneSlot);
+            commandExecutor.resetForScript(call.caller(), invocation, readOnly, slot, oneSlot);
             if (!activeInterpreter.run(invocation, commandExecutor, mayYield, scripts.limits())) {
                 ScriptCommandExecutor executor = commandExecutor;
                 if (scripts.start(() -> new LongRunningScript(call, activeInterpreter, executor, function))) {
                     return;
                 }
                 // The server is stopping, so the script runs to its end without yielding.
-                access.transaction().allowSuspension(false);
+                access.transaction().setSuspensionAllowed(false);
                 var _ = activeInterpreter.resume(false);
             }
         } finally {
-            call.loop().atomicExecutor().endScript();
+            call.loop().atomicExecutor().shrinkCaptureBuffer();
             if (!activeInterpreter.isSuspended()) {
-                access.transaction().restrictTo(ShardTransaction.ANY_SHARD);
+                access.transaction().restrictTo(ShardTransaction.ALL_SHARDS);
                 access.commit();
             }
         }
@@ -164,7 +164,7 @@ final class ScriptRunner {
     }
 
     private static void checkFlags(RespCommandContext call, Set<ScriptFlag> flags, boolean isReadCommand) {
-        if (flags.contains(ScriptFlag.NO_CLUSTER) && call.loop().node().leadership() != null) {
+        if (flags.contains(ScriptFlag.NO_CLUSTER) && call.loop().node().leaderTracker() != null) {
             throw RespCommandContext.error("Can not run script on cluster, 'no-cluster' flag is set.");
         }
         if (flags.contains(ScriptFlag.NO_WRITES)) {
@@ -173,7 +173,7 @@ final class ScriptRunner {
         if (isReadCommand) {
             throw RespCommandContext.error("Can not execute a script with write flag using *_ro command.");
         }
-        call.access().ensureServing();
+        call.access().requireCanLogWrite();
         if (!flags.contains(ScriptFlag.ALLOW_OOM)) {
             // Fail before the script starts if even a minimal write would exceed the memory limit.
             call.access().admitEntry(/* bytes= */ 1, /* sparedKey= */ 0, /* sparedLength= */ 0);

@@ -44,7 +44,7 @@ public final class InternalRoomWriter {
      * the rooms wait for the sync themselves.
      */
     public void execute(Writes writes) throws InterruptedException {
-        access.tick();
+        access.refreshClockAndBudget();
         try {
             writes.run();
         } finally {

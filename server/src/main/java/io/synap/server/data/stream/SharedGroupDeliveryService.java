@@ -59,7 +59,7 @@ public final class SharedGroupDeliveryService {
     private final SharedGroupLimits limits;
     private final OperationWriter writer = new OperationWriter();
     private final NativeByteString roomName = new NativeByteString();
-    private OperationResultSink settleSink = ShardAccessor.noSink();
+    private OperationResultSink ackLatencySink = ShardAccessor.noSink();
 
     /**
      * Whether this is the planning pass, in which reads and claims only record the sealed events that they will need.
@@ -81,8 +81,8 @@ public final class SharedGroupDeliveryService {
         access.begin(
                 rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
         try {
-            if (rooms.stream().anyMatch(this::hasHistory)) {
-                access.historyReader().runWithPinnedEvents(() -> plan(plan), work);
+            if (rooms.stream().anyMatch(this::mayNeedSealedEvents)) {
+                access.historyReader().runWithPinnedEvents(() -> runPlanningPass(plan), work);
             } else {
                 work.run();
             }
@@ -91,7 +91,7 @@ public final class SharedGroupDeliveryService {
         }
     }
 
-    private boolean hasHistory(byte[] name) {
+    private boolean mayNeedSealedEvents(byte[] name) {
         try {
             StreamRoom room = access.openRoom(roomName.set(name).address(), name.length);
             RoomConsumerGroups groups = room == null ? null : room.groups();
@@ -102,7 +102,7 @@ public final class SharedGroupDeliveryService {
         }
     }
 
-    private void plan(Runnable calls) {
+    private void runPlanningPass(Runnable calls) {
         isPlanning = true;
         try {
             calls.run();
@@ -112,8 +112,8 @@ public final class SharedGroupDeliveryService {
     }
 
     /** Sets a listener that receives, for each acknowledged event, the milliseconds since its delivery. */
-    public void onProcessed(LongConsumer listener) {
-        settleSink = new OperationResultSink() {
+    public void setAckLatencyListener(LongConsumer listener) {
+        ackLatencySink = new OperationResultSink() {
             @Override
             public void value(long entry) {}
 
@@ -129,7 +129,7 @@ public final class SharedGroupDeliveryService {
      * Rejected when the group {@linkplain #isGroupFull is full}, and with LIMIT_REACHED when it has the maximum number
      * of consumers.
      *
-     * @param count maximum number of events, at least 1
+     * @param countMax maximum number of events, at least 1
      * @param noAck whether the events count as acknowledged at once
      * @param leaseMillis the lease; 0 for the group's setting
      */
@@ -137,21 +137,21 @@ public final class SharedGroupDeliveryService {
             NativeRange room,
             NativeRange group,
             NativeRange consumer,
-            int count,
+            int countMax,
             boolean noAck,
             long leaseMillis,
             OperationResultSink sink) {
         SharedGroupService.checkDuration("the lease", leaseMillis);
         admitConsumer(room, group, consumer);
-        if (access.transaction().dryRun() != null && !noAck && isAtPendingMax(room, group)) {
+        if (access.transaction().dryRun() != null && !noAck && wouldPendingLimitRefuseRead(room, group)) {
             access.transaction().noteRefusedRead(room);
         }
         begin(OperationType.SHARED_READ, room, group);
         SharedGroupService.checkName(consumer);
         writer.putBytes(consumer.address(), consumer.length());
-        SharedGroupOperationCodec.writeRead(
-                writer, clampCount(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
-        OperationOutcome outcome = execute(writer.end(), sink);
+        SharedGroupOperationCodec.writeReadOptions(
+                writer, clampCount(countMax), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
+        OperationOutcome outcome = executeOrPlan(writer.end(), sink);
         ErrorCode rejection = outcome.rejection();
         // Record the refused read, so that a later command of this transaction cannot trim the undelivered events.
         if (rejection != null && rejection.isCapacityRefusal()) {
@@ -165,13 +165,13 @@ public final class SharedGroupDeliveryService {
      * reached, nothing awaits redelivery, and unread events exist. The dry run that validates a transaction needs this,
      * because it applies no operation.
      */
-    private boolean isAtPendingMax(NativeRange room, NativeRange group) {
+    private boolean wouldPendingLimitRefuseRead(NativeRange room, NativeRange group) {
         try {
             StreamRoom streamRoom = access.openRoom(room.address(), room.length());
             SharedConsumerGroup consumerGroup =
                     SharedGroupService.find(streamRoom == null ? null : streamRoom.groups(), group);
             return consumerGroup != null
-                    && consumerGroup.isFull()
+                    && consumerGroup.isAtPendingLimit()
                     && consumerGroup.availableCount() == 0
                     && consumerGroup.lag() > 0;
         } finally {
@@ -183,10 +183,10 @@ public final class SharedGroupDeliveryService {
      * Whether a read was rejected because of pending_max or memory pressure. The room's waiters are signalled when that
      * condition ends.
      */
-    public static boolean isGroupFull(OperationOutcome read) {
+    public static boolean isGroupFull(OperationOutcome readOutcome) {
         // LIMIT_REACHED has a positive number for pending_max, unlike for the consumer limit.
-        return read.rejection() == ErrorCode.OUT_OF_MEMORY
-                || (read.rejection() == ErrorCode.LIMIT_REACHED && read.number() > 0);
+        return readOutcome.rejection() == ErrorCode.OUT_OF_MEMORY
+                || (readOutcome.rejection() == ErrorCode.LIMIT_REACHED && readOutcome.number() > 0);
     }
 
     /**
@@ -205,7 +205,7 @@ public final class SharedGroupDeliveryService {
     }
 
     /** The error for a read that was rejected for another reason than {@link #isGroupFull}. */
-    public SynapException readRejection(ErrorCode code) {
+    public SynapException rejectedReadError(ErrorCode code) {
         return code == ErrorCode.LIMIT_REACHED
                 ? new SynapException(code, "the group has " + limits.consumersMax() + " consumers")
                 : new SynapException(code);
@@ -215,23 +215,23 @@ public final class SharedGroupDeliveryService {
      * Redelivers a consumer's pending events after an id. See {@code GroupEventDelivery} for how events that the room
      * has removed are reported.
      */
-    public OperationOutcome reread(
+    public OperationOutcome redeliverPending(
             NativeRange room,
             NativeRange group,
             NativeRange consumer,
-            long afterMillis,
-            long afterNumber,
-            int count,
+            long afterIdMillis,
+            long afterIdSequence,
+            int countMax,
             OperationResultSink sink) {
         admitConsumer(room, group, consumer);
-        return execute(
+        return executeOrPlan(
                 new SharedGroupOperation.Reread(
                         Bytes.of(room),
                         SharedGroupService.validatedName(group),
                         SharedGroupService.validatedName(consumer),
-                        afterMillis,
-                        afterNumber,
-                        clampCount(count),
+                        afterIdMillis,
+                        afterIdSequence,
+                        clampCount(countMax),
                         limits.readBytesMax(),
                         limits.consumersMax()),
                 sink);
@@ -249,7 +249,7 @@ public final class SharedGroupDeliveryService {
             List<Target.Id> ids,
             OperationResultSink sink) {
         admitConsumer(room, group, consumer);
-        return execute(
+        return executeOrPlan(
                 new SharedGroupOperation.Claim(
                         Bytes.of(room),
                         SharedGroupService.validatedName(group),
@@ -277,11 +277,11 @@ public final class SharedGroupDeliveryService {
             NativeRange consumer,
             long idleMillis,
             StreamIdCodec start,
-            int count,
+            int countMax,
             boolean justIds,
             OperationResultSink sink) {
         admitConsumer(room, group, consumer);
-        return execute(
+        return executeOrPlan(
                 new SharedGroupOperation.AutoClaim(
                         Bytes.of(room),
                         SharedGroupService.validatedName(group),
@@ -289,14 +289,14 @@ public final class SharedGroupDeliveryService {
                         Math.max(0, idleMillis),
                         start.millis(),
                         start.sequence(),
-                        clampCount(count),
+                        clampCount(countMax),
                         limits.readBytesMax(),
                         justIds,
                         limits.consumersMax()),
                 sink);
     }
 
-    /** Begins an ack operation; {@link #addId} or {@link #addDelivery}, and then {@link #settle} follow. */
+    /** Begins an ack operation; {@link #addId} or {@link #addDelivery}, and then {@link #executeBatch} follow. */
     public SharedGroupDeliveryService beginAck(NativeRange room, NativeRange group) {
         begin(OperationType.SHARED_ACK, room, group);
         return this;
@@ -312,7 +312,7 @@ public final class SharedGroupDeliveryService {
         }
         begin(OperationType.SHARED_NACK, room, group);
         SharedGroupOperationCodec.writeRetry(writer, retry);
-        writer.putBytes(error.address(), access.keptErrorBytes(error));
+        writer.putBytes(error.address(), access.storableErrorBytes(error));
         return this;
     }
 
@@ -329,21 +329,22 @@ public final class SharedGroupDeliveryService {
     }
 
     /** Adds a pending event to the operation by its stream id, regardless of its consumer. */
-    public void addId(long millis, long number) {
-        SharedGroupOperationCodec.writeTarget(writer, SharedGroupOperationCodec.TARGET_ID, millis, number);
+    public void addId(long idMillis, long idSequence) {
+        SharedGroupOperationCodec.writeTarget(writer, SharedGroupOperationCodec.TARGET_ID, idMillis, idSequence);
     }
 
     /** Adds a pending event to the operation by its offset and delivery number; number 0 matches any delivery. */
-    public void addDelivery(long offset, long number) {
-        SharedGroupOperationCodec.writeTarget(writer, SharedGroupOperationCodec.TARGET_DELIVERY, offset, number);
+    public void addDelivery(long offset, long deliveryNumber) {
+        SharedGroupOperationCodec.writeTarget(
+                writer, SharedGroupOperationCodec.TARGET_DELIVERY, offset, deliveryNumber);
     }
 
     /**
      * Executes the operation that was begun. The outcome's number is the count of events that succeeded. Item errors:
      * EVENT_NOT_FOUND, LEASE_LOST. For an extension, an item's number is the lease deadline.
      */
-    public OperationOutcome settle() {
-        return access.write(writer.end(), settleSink);
+    public OperationOutcome executeBatch() {
+        return access.write(writer.end(), ackLatencySink);
     }
 
     /**
@@ -377,19 +378,19 @@ public final class SharedGroupDeliveryService {
         writer.begin(type, room.address(), room.length()).putBytes(group.address(), group.length());
     }
 
-    private int clampCount(int count) {
-        return Math.max(1, Math.min(count, limits.countMax()));
+    private int clampCount(int countMax) {
+        return Math.max(1, Math.min(countMax, limits.countMax()));
     }
 
-    private OperationOutcome execute(SharedGroupOperation operation, OperationResultSink sink) {
-        return execute(SharedGroupOperationCodec.write(operation, writer), sink);
+    private OperationOutcome executeOrPlan(SharedGroupOperation operation, OperationResultSink sink) {
+        return executeOrPlan(SharedGroupOperationCodec.write(operation, writer), sink);
     }
 
-    private OperationOutcome execute(long operation, OperationResultSink sink) {
+    private OperationOutcome executeOrPlan(long operation, OperationResultSink sink) {
         if (!isPlanning) {
             return access.write(operation, sink);
         }
-        access.historyReader().plan(operation);
+        access.historyReader().collectDeliveryRanges(operation);
         return new OperationOutcome();
     }
 }

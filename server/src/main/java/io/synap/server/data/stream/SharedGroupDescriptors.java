@@ -87,7 +87,7 @@ public final class SharedGroupDescriptors {
 
     // Response fields.
     public static final Field LAG = integer("lag", "The number of events that the group has yet to read.");
-    private static final Field PENDING =
+    private static final Field PENDING_COUNT =
             integer("pending", "The number of events that are delivered and not acknowledged.");
     private static final Field STATE = string("state", "The state of the delivery or the group.");
     public static final Field MEMBER_COUNT = integer("member_count", "The number of members.");
@@ -95,12 +95,13 @@ public final class SharedGroupDescriptors {
             integer("committed_partitions", "The number of partitions with a committed offset.");
     private static final Field LAST_REBALANCE_SECS = integer(
                     "last_rebalance_secs", "The seconds since the generation began.")
-            .canonically("generation_age_ms", Format.SECONDS, "The time since the generation began, in whole seconds.")
+            .withCanonicalName(
+                    "generation_age_ms", Format.SECONDS, "The time since the generation began, in whole seconds.")
             .orNull();
     public static final Field PARTITIONS = array("partitions", INTEGER, "The partitions of the member.");
     public static final Field MEMBER_EPOCH =
             integer("member_epoch", "Distinguishes the member from earlier members with its name.");
-    public static final Field REVOKED =
+    public static final Field REVOKED_PARTITIONS =
             array("revoked", INTEGER, "The partitions that the member must release, by rejoining.");
     public static final Field COMMITTED_OFFSET = integer(
                     "offset", "The committed offset: that of the next event to read.")
@@ -113,8 +114,8 @@ public final class SharedGroupDescriptors {
             .orNull();
     private static final Field DELIVERED_TO =
             string("consumer", "The consumer of the delivery.").orNull();
-    private static final Field DIED_AT =
-            integer("died_at", "When the event was dead-lettered.").canonically("died_ms");
+    private static final Field DEAD_LETTERED_AT =
+            integer("died_at", "When the event was dead-lettered.").withCanonicalName("died_ms");
     private static final Field LAST_ERROR =
             string("last_error", "The error of the last failed delivery.").orNull();
 
@@ -131,16 +132,16 @@ public final class SharedGroupDescriptors {
     private static final FieldSchema CONSUMER_INFO = type(
             "Consumer",
             StreamDescriptors.NAME,
-            PENDING,
-            integer("seen_at", "The time of the consumer's last request.").canonically("seen_ms"));
+            PENDING_COUNT,
+            integer("seen_at", "The time of the consumer's last request.").withCanonicalName("seen_ms"));
     private static final FieldSchema GROUP_MEMBER = type(
             "GroupMember",
             MEMBER_ID,
             SESSION_TIMEOUT_MS,
             integer("session_expires_at", "When the member is removed unless it sends a heartbeat.")
-                    .canonically("session_expires_ms"),
+                    .withCanonicalName("session_expires_ms"),
             PARTITIONS,
-            optional(MEMBER_EPOCH, REVOKED));
+            optional(MEMBER_EPOCH, REVOKED_PARTITIONS));
     private static final Field MEMBERS = array("members", GROUP_MEMBER, "The members.");
     public static final FieldSchema PARTITION_PROGRESS = type(
             "PartitionProgress",
@@ -170,7 +171,7 @@ public final class SharedGroupDescriptors {
             optional(
                     integer("cursor", "The offset of the next event to deliver."),
                     StreamDescriptors.LAST_STREAM_ID,
-                    PENDING,
+                    PENDING_COUNT,
                     integer("available", "The number of pending events that are ready for redelivery."),
                     DeliveryFields.DELAYED,
                     DeliveryFields.DEAD_LETTERS,
@@ -185,12 +186,12 @@ public final class SharedGroupDescriptors {
             DeliveryFields.DELIVERY_COUNT,
             DeliveryFields.REDELIVERED,
             integer("lease_ends_at", "The end of the lease or the delay.")
-                    .canonically("lease_deadline_ms")
+                    .withCanonicalName("lease_deadline_ms")
                     .orNull(),
             StreamDescriptors.STORED_EVENT);
     private static final FieldSchema DELIVERY_HISTORY = type(
             "DeliveryHistory",
-            integer("ended_at", "When the delivery ended.").canonically("ended_ms"),
+            integer("ended_at", "When the delivery ended.").withCanonicalName("ended_ms"),
             string("how", "The outcome of the delivery, such as rejected."),
             DELIVERED_TO);
     private static final Field HISTORY =
@@ -202,41 +203,42 @@ public final class SharedGroupDescriptors {
             STATE,
             DELIVERED_TO,
             DeliveryFields.DELIVERY_COUNT,
-            integer("handed_out_at", "The time of the last delivery.").canonically("handed_out_ms"));
+            integer("handed_out_at", "The time of the last delivery.").withCanonicalName("handed_out_ms"));
     private static final FieldSchema PENDING_EVENT = type(
             "PendingEvent",
             LAST_DELIVERY,
             optional(
                     integer("deadline", "The end of the lease or the delay.")
-                            .canonically("lease_deadline_ms")
+                            .withCanonicalName("lease_deadline_ms")
                             .orNull(),
                     DEATH_REASON,
-                    DIED_AT),
+                    DEAD_LETTERED_AT),
             LAST_ERROR,
             HISTORY);
     private static final Field PENDING_EVENTS = array("data", PENDING_EVENT, "The events.");
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
-    private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, StreamDescriptors.ROOM);
-    private static final CommandGroup ON_GROUP = ON_ROOM.of(ResourceKind.GROUP, GROUP);
+    private static final CommandGroup ON_ROOM = ALL.onResource(ResourceKind.ROOM, StreamDescriptors.ROOM);
+    private static final CommandGroup ON_GROUP = ON_ROOM.onResource(ResourceKind.GROUP, GROUP);
     /** The commands that act on a delivery: ack, nack, reject and extend. */
-    private static final CommandGroup SETTLING = ON_GROUP.withDefaults(command ->
-            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).returns(DeliveryFields.ITEM_RESULTS));
+    private static final CommandGroup ON_DELIVERY = ON_GROUP.withDefaults(command -> command.needs(Permission.READ)
+            .withRetrySafety(RetrySafety.IN_SESSION)
+            .returns(DeliveryFields.ITEM_RESULTS));
 
-    public static final CommandSpec XGROUP = ALL.other(
+    public static final CommandSpec XGROUP = ALL.declare(
                     Permission.CONFIGURE, "stream.xgroup", "Manages consumer groups.")
             .redisOnly("XGROUP", -2, KeySpec.AFTER_SUBCOMMAND)
             .with(CommandTrait.NEEDS_DISK)
-            .countedAs("group");
+            .withMetricLabel("group");
     public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
             .takes(CommonCommandFields.PAGING)
             .returns(pageOf(ROOM_GROUP, "The groups."))
-            .countedAs("group")
-            .at(CommandRoute.get("/api/v1/streams/{room}/groups"));
-    public static final CommandSpec GROUP_COMMAND = ON_GROUP.read(
+            .withMetricLabel("group")
+            .route(CommandRoute.get("/api/v1/streams/{room}/groups"));
+    public static final CommandSpec DESCRIBE_GROUP = ON_GROUP.read(
                     "stream.group", "Returns the settings, the position and the statistics of a group.")
             .returns(ROOM_GROUP)
-            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}"));
+            .route(CommandRoute.get("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
                     "stream.group_create", "Creates a group, or changes its settings.")
             .takes(optional(
@@ -249,13 +251,13 @@ public final class SharedGroupDescriptors {
                     SESSION_TIMEOUT_SECS,
                     SESSION_TIMEOUT_MS))
             .returns(ROOM_GROUP)
-            .retried(RetrySafety.FREELY)
-            .countedAs("group")
-            .at(CommandRoute.put("/api/v1/streams/{room}/groups/{group}"));
+            .withRetrySafety(RetrySafety.FREELY)
+            .withMetricLabel("group")
+            .route(CommandRoute.put("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure("stream.group_delete", "Removes a group.")
             .returns(CommonCommandFields.SUCCESS)
-            .countedAs("group")
-            .at(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").status(204));
+            .withMetricLabel("group")
+            .route(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").withStatus(204));
     public static final CommandSpec RECEIVE = ON_GROUP.write(
                     "stream.receive", "Delivers events of a group to a consumer, with optional long polling.")
             .needs(Permission.READ)
@@ -269,73 +271,78 @@ public final class SharedGroupDescriptors {
                             WAIT_MS))
             .returns(array("data", DELIVERY, "The events; empty if there is none."))
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/receive"));
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/receive"));
     public static final CommandSpec XREADGROUP = ALL.write(
                     "stream.xreadgroup", "Delivers events of a group to a consumer, with optional long polling.")
             .needs(Permission.READ)
             .redisOnly("XREADGROUP", -7, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
-            .countedAs("receive")
+            .withMetricLabel("receive")
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS);
-    public static final CommandSpec ACK = SETTLING.write("stream.ack", "Acknowledges deliveries of a group.")
+    public static final CommandSpec ACK = ON_DELIVERY
+            .write("stream.ack", "Acknowledges deliveries of a group.")
             .takes(RECEIPTS)
             .redis("XACK", -4, KeySpec.ONE, RedisCommandFlag.FAST)
-            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/ack"));
-    public static final CommandSpec NACK = SETTLING.write(
-                    "stream.nack", "Returns events to the group, at once or after a delay.")
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/ack"));
+    public static final CommandSpec NACK = ON_DELIVERY
+            .write("stream.nack", "Returns events to the group, at once or after a delay.")
             .takes(RECEIPTS, optional(DELAY_MS, DeliveryFields.BACKOFF, RELEASE, DeliveryFields.DELIVERY_ERROR))
-            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/nack"));
-    public static final CommandSpec REJECT = SETTLING.write("stream.reject", "Turns deliveries into dead letters.")
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/nack"));
+    public static final CommandSpec REJECT = ON_DELIVERY
+            .write("stream.reject", "Turns deliveries into dead letters.")
             .takes(RECEIPTS, optional(DeliveryFields.DELIVERY_ERROR))
-            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/reject"));
-    public static final CommandSpec EXTEND = SETTLING.write("stream.extend", "Extends the leases of deliveries.")
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/reject"));
+    public static final CommandSpec EXTEND = ON_DELIVERY
+            .write("stream.extend", "Extends the leases of deliveries.")
             .takes(RECEIPTS, EXTEND_LEASE_MS)
-            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/extend"));
-    public static final CommandSpec PENDING_COMMAND = ON_GROUP.read(
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/extend"));
+    public static final CommandSpec LIST_PENDING = ON_GROUP.read(
                     "stream.pending", "Lists the deliveries that are not acknowledged.")
             .takes(optional(DeliveryFields.CONSUMER), CommonCommandFields.PAGING)
             .returns(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
             .redis("XPENDING", -3, KeySpec.ONE)
-            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/pending"));
+            .route(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/pending"));
     public static final CommandSpec XCLAIM = ON_GROUP.write(
                     "stream.xclaim", "Transfers pending deliveries to another consumer.")
             .needs(Permission.READ)
             .redisOnly("XCLAIM", -6, KeySpec.ONE, RedisCommandFlag.FAST)
-            .countedAs("claim")
+            .withMetricLabel("claim")
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec XAUTOCLAIM = ON_GROUP.write(
                     "stream.xautoclaim", "Transfers deliveries that have been pending for long to another consumer.")
             .needs(Permission.READ)
             .redisOnly("XAUTOCLAIM", -6, KeySpec.ONE, RedisCommandFlag.FAST)
-            .countedAs("claim")
+            .withMetricLabel("claim")
             .with(CommandTrait.RETURNS_DATA);
-    public static final CommandSpec DEAD = ON_GROUP.read("stream.dead", "Lists the dead letters of a group.")
+    public static final CommandSpec LIST_DEAD_LETTERS = ON_GROUP.read(
+                    "stream.dead", "Lists the dead letters of a group.")
             .takes(CommonCommandFields.PAGING)
             .returns(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
-            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
-    public static final CommandSpec DEADGET = ON_GROUP.read("stream.deadget", "Returns a dead letter of a group.")
+            .route(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
+    public static final CommandSpec GET_DEAD_LETTER = ON_GROUP.read(
+                    "stream.deadget", "Returns a dead letter of a group.")
             .takes(StreamDescriptors.OFFSET)
-            .returns(LAST_DELIVERY, DEATH_REASON, DIED_AT, LAST_ERROR, HISTORY)
-            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
+            .returns(LAST_DELIVERY, DEATH_REASON, DEAD_LETTERED_AT, LAST_ERROR, HISTORY)
+            .route(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
     public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Redrives dead letters.")
             .rateLimitedAs(RateLimitClass.EXPENSIVE)
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
             .returns(optional(DeliveryFields.ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
-            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STATE = ON_GROUP.read(
                     "stream.redrive_state", "Returns the progress of a redrive.")
             .returns(DeliveryFields.REDRIVE_STATE)
-            .countedAs("redrive")
-            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+            .withMetricLabel("redrive")
+            .route(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STOP = ON_GROUP.write("stream.redrive_stop", "Stops a redrive.")
             .returns(CommonCommandFields.SUCCESS)
-            .retried(RetrySafety.FREELY)
-            .countedAs("redrive")
-            .at(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
-                    .status(204));
+            .withRetrySafety(RetrySafety.FREELY)
+            .withMetricLabel("redrive")
+            .route(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
+                    .withStatus(204));
     public static final CommandSpec PURGE = ON_GROUP.write("stream.purge", "Removes the dead letters of a group.")
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER)
             .returns(DeliveryFields.PURGED)
-            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
 
     private SharedGroupDescriptors() {}
 }

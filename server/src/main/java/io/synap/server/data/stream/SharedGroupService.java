@@ -66,7 +66,7 @@ public final class SharedGroupService {
 
     /** The configuration of a group that Redis commands create: no leases, retries or dead letters. */
     public Config redisGroupConfig() {
-        return Config.plain(limits.pendingMax());
+        return Config.withoutLeases(limits.pendingMax());
     }
 
     /**
@@ -86,7 +86,7 @@ public final class SharedGroupService {
             throw RetainedHeapLimit.refusal();
         }
         // A transaction that has already written may exceed the limit by overshoot(), so that it does not fail halfway.
-        if (access.sharedGroupCount() - access.transaction().overshoot() >= limits.groupsMax()
+        if (access.sharedGroupCount() - access.transaction().allowedCountOvershoot() >= limits.groupsMax()
                 && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
@@ -94,7 +94,7 @@ public final class SharedGroupService {
         // needs a higher feature level (log format version). Groups of Redis clients skip it, because those acknowledge
         // by id and not by receipt.
         boolean continuesDeliveryNumbers =
-                !config.equals(redisGroupConfig()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
+                !config.equals(redisGroupConfig()) && access.mayUseFeatureLevel(FeatureLevel.CONTINUED_DELIVERIES);
         return execute(new SharedGroupOperation.Create(
                 Bytes.of(room),
                 validatedName(group),
@@ -103,14 +103,14 @@ public final class SharedGroupService {
                 entriesRead,
                 createRoom,
                 limits.groupsMax(),
-                continuesDeliveryNumbers ? lastDeliveryOfDeleted(room, group) : 0));
+                continuesDeliveryNumbers ? lastDeliveryNumberOfDeletedGroup(room, group) : 0));
     }
 
     /**
      * Returns the last delivery number of a deleted group with this name. A receipt consists of an offset and such a
      * number.
      */
-    private long lastDeliveryOfDeleted(NativeRange room, NativeRange group) {
+    private long lastDeliveryNumberOfDeletedGroup(NativeRange room, NativeRange group) {
         try {
             return access.open(room.address(), room.length())
                     .streams()
@@ -142,11 +142,11 @@ public final class SharedGroupService {
         StreamLimits.checkRange("the maximum of pending events", config.pendingMax(), 1, limits.pendingMax());
     }
 
-    static void checkDuration(String argument, long millis) {
+    static void checkDuration(String description, long millis) {
         if (millis < 0 || millis > Config.MILLIS_MAX) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
-                    argument + " must be from 0 to " + Config.MILLIS_MAX + " ms, not " + millis);
+                    description + " must be from 0 to " + Config.MILLIS_MAX + " ms, not " + millis);
         }
     }
 
@@ -175,13 +175,13 @@ public final class SharedGroupService {
      * Executes one step of deleting a consumer. The outcome's number is the count of pending events handled in this
      * step. The deletion is complete when the number of the outcome's only item is 0. Rejected with CONSUMER_NOT_FOUND.
      *
-     * @param releases whether its pending events become available to other consumers; otherwise they count as
+     * @param requeuesPending whether its pending events become available to other consumers; otherwise they count as
      *     acknowledged
      */
-    public OperationOutcome deleteConsumer(
-            NativeRange room, NativeRange group, NativeRange consumer, boolean releases) {
+    public OperationOutcome deleteConsumerStep(
+            NativeRange room, NativeRange group, NativeRange consumer, boolean requeuesPending) {
         return execute(new SharedGroupOperation.DeleteConsumer(
-                Bytes.of(room), validatedName(group), validatedName(consumer), releases, ITEMS_PER_OPERATION));
+                Bytes.of(room), validatedName(group), validatedName(consumer), requeuesPending, ITEMS_PER_OPERATION));
     }
 
     /**
@@ -189,9 +189,9 @@ public final class SharedGroupService {
      *
      * @throws SynapException ROOM_NOT_FOUND, GROUP_NOT_FOUND
      */
-    public <T extends @Nullable Object> T inspect(
+    public <T extends @Nullable Object> T withLockedGroup(
             NativeRange room, NativeRange group, Function<SharedConsumerGroup, T> reader) {
-        return inspectAll(room, groups -> {
+        return withLockedGroups(room, groups -> {
             SharedConsumerGroup consumerGroup = find(groups, group);
             if (consumerGroup == null) {
                 throw new SynapException(ErrorCode.GROUP_NOT_FOUND);
@@ -205,7 +205,7 @@ public final class SharedGroupService {
      *
      * @throws SynapException ROOM_NOT_FOUND
      */
-    public <T extends @Nullable Object> T inspectAll(
+    public <T extends @Nullable Object> T withLockedGroups(
             NativeRange room, Function<@Nullable RoomConsumerGroups, T> reader) {
         StreamRoom streamRoom = access.openRoom(room.address(), room.length());
         try {

@@ -99,9 +99,10 @@ public final class StreamDescriptors {
             "The generation of the group, which increases with each change of the members or of their partitions.");
     public static final Field PARTITION_ID = integer("partition_id", "The number of the partition, from 0.");
     public static final Field EVENT_TYPE = string("event_type", "The type of the event.");
-    public static final Field TIME = string("time", "For server-sent events: start at this time.")
-            .canonically("from_ms", Format.MILLIS_OR_TEXT, "Start at this time.");
-    public static final Field CREATE = flag("create", "For server-sent events: create the room if it does not exist.");
+    public static final Field START_TIME = string("time", "For server-sent events: start at this time.")
+            .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "Start at this time.");
+    public static final Field CREATE_IF_MISSING =
+            flag("create", "For server-sent events: create the room if it does not exist.");
 
     // Response fields.
     public static final Field NEXT_OFFSET = integer("next_offset", "The offset of the next event.");
@@ -141,11 +142,11 @@ public final class StreamDescriptors {
             type("NewTopicEvent", NEW_EVENT, optional(EVENT_TYPE, PARTITION_ID));
     public static final FieldSchema ROOM_QUERY = optional(
             FROM,
-            TIME,
+            START_TIME,
             EVENT_CURSOR,
             EPOCH,
             OFFSET.about("For server-sent events: the offset of the last event received, together with epoch."),
-            CREATE,
+            CREATE_IF_MISSING,
             flag("presence", "For server-sent events: also send joins and leaves."),
             string("member", "For server-sent events: join the room with this name."));
     private static final FieldSchema APPENDED_EVENT = type("AppendedEvent", ID, STREAM_ID, OFFSET);
@@ -164,15 +165,15 @@ public final class StreamDescriptors {
             ROOM,
             string("event", "The type of the event.").orNull(),
             optional(DATA, KEY, HEADERS),
-            integer("timestamp", "The time at which the event was appended.").canonically("time_ms"),
+            integer("timestamp", "The time at which the event was appended.").withCanonicalName("time_ms"),
             METADATA,
             optional(array("fields", EVENT_FIELD, "Further fields, such as those of XADD."), DATA_BASE64));
-    private static final FieldSchema FOUND_EVENT = type(
+    private static final FieldSchema LISTED_EVENT = type(
             "FoundEvent",
             STORED_EVENT,
             optional(integer(
                     "depth", "In a descendant search, the distance from the requested event; 1 for a direct effect.")));
-    private static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
+    private static final Field LISTED_EVENTS = array("data", LISTED_EVENT, "The events.");
     private static final FieldSchema EVENT_PAGE = type(
             "EventPage",
             CommonCommandFields.PAGE_LIMIT,
@@ -196,7 +197,7 @@ public final class StreamDescriptors {
             integer("entries_added", "The number of events that were ever appended."),
             CommonCommandFields.CREATED_AT,
             integer("oldest_event_at", "The time of the oldest event.")
-                    .canonically("oldest_event_ms")
+                    .withCanonicalName("oldest_event_ms")
                     .orNull(),
             RETENTION,
             COMPACTION,
@@ -204,8 +205,8 @@ public final class StreamDescriptors {
 
     // These routes have handlers of their own.
     public static final CommandRoute PUBLISH_ROUTE = CommandRoute.post("/api/v1/streams/{room}/events")
-            .status(201)
-            .about("Appends an event, or several atomically.")
+            .withStatus(201)
+            .withSummary("Appends an event, or several atomically.")
             .requestBody(NEW_EVENT, optional(EVENTS))
             .returns(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS));
 
@@ -213,34 +214,34 @@ public final class StreamDescriptors {
             CommandRoute.put("/api/v1/streams/{room}").returns(ROOM_INFO);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
-    private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
+    private static final CommandGroup ON_ROOM = ALL.onResource(ResourceKind.ROOM, ROOM);
 
     public static final CommandSpec PUBLISH = ON_ROOM.write("stream.publish", "Appends an event to a room.")
             .takes(NEW_EVENT)
             .returns(APPENDED_EVENT, ROOM)
-            .retried(RetrySafety.IN_SESSION)
+            .withRetrySafety(RetrySafety.IN_SESSION)
             .redis("XADD", -5, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST)
-            .at(PUBLISH_ROUTE)
-            .at(CommandRoute.post("/stream/{room}/publish").compatible());
+            .route(PUBLISH_ROUTE)
+            .route(CommandRoute.post("/stream/{room}/publish").compatible());
     public static final CommandSpec MPUBLISH = ON_ROOM.write(
                     "stream.mpublish", "Appends several events to a room atomically.")
             .takes(EVENTS)
             .returns(ROOM, APPENDED_EVENTS)
             .flagged(DENYOOM)
-            .retried(RetrySafety.IN_SESSION);
+            .withRetrySafety(RetrySafety.IN_SESSION);
     public static final CommandSpec XDEL = ON_ROOM.write("stream.xdel", "Removes events.")
             .takes(OFFSET)
             .returns(CommonCommandFields.SUCCESS)
             .redis("XDEL", -3, KeySpec.ONE, RedisCommandFlag.FAST)
-            .countedAs("remove")
-            .at(CommandRoute.delete("/api/v1/streams/{room}/events/{offset}").status(204));
+            .withMetricLabel("remove")
+            .route(CommandRoute.delete("/api/v1/streams/{room}/events/{offset}").withStatus(204));
     public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
             .takes(optional(
                     TRIM_TO_COUNT, TRIM_TO_BYTES, BEFORE_OFFSET, BEFORE_STREAM_ID, BEFORE_MS, APPROXIMATE, TRIM_LIMIT))
             .returns(integer("removed", "The number of removed events."))
             .redis("XTRIM", -4, KeySpec.ONE)
-            .countedAs("trim")
-            .at(CommandRoute.post("/api/v1/streams/{room}/trim"));
+            .withMetricLabel("trim")
+            .route(CommandRoute.post("/api/v1/streams/{room}/trim"));
     public static final CommandSpec CONSUME = ON_ROOM.read(
                     "stream.consume", "Returns the events of a room from an offset on, with optional long polling.")
             .takes(optional(FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
@@ -248,7 +249,7 @@ public final class StreamDescriptors {
             .redis("SREAD", -4, KeySpec.ONE)
             .pathVariables(SUBSCRIBER)
             .with(CommandTrait.WAITS)
-            .at(CommandRoute.get("/stream/{room}/consume/{subscriber}").compatible());
+            .route(CommandRoute.get("/stream/{room}/consume/{subscriber}").compatible());
     public static final CommandSpec READ = ON_ROOM.read(
                     "stream.read", "Returns a page of a room's events, with optional long polling.")
             .takes(optional(
@@ -259,60 +260,60 @@ public final class StreamDescriptors {
                     REVERSE,
                     CORRELATION_ID,
                     EVENT_CURSOR))
-            .returns(FOUND_EVENTS, EVENT_PAGE_METADATA)
-            .countedAs("consume")
+            .returns(LISTED_EVENTS, EVENT_PAGE_METADATA)
+            .withMetricLabel("consume")
             .with(CommandTrait.WAITS)
-            .at(CommandRoute.get("/api/v1/streams/{room}/events"));
+            .route(CommandRoute.get("/api/v1/streams/{room}/events"));
     public static final CommandSpec GET = ON_ROOM.read("stream.get", "Returns one event.")
             .takes(OFFSET)
             .returns(STORED_EVENT)
-            .countedAs("consume")
-            .at(CommandRoute.get("/api/v1/streams/{room}/events/{offset}"));
+            .withMetricLabel("consume")
+            .route(CommandRoute.get("/api/v1/streams/{room}/events/{offset}"));
     public static final CommandSpec XLEN = ON_ROOM.read("stream.xlen", "Returns the number of events in a room.")
             .redisOnly("XLEN", 2, KeySpec.ONE, RedisCommandFlag.FAST)
-            .countedAs("length");
+            .withMetricLabel("length");
     public static final CommandSpec XRANGE = ON_ROOM.read("stream.xrange", "Returns the events between two ids.")
             .redisOnly("XRANGE", -4, KeySpec.ONE)
-            .countedAs("consume");
+            .withMetricLabel("consume");
     public static final CommandSpec XREVRANGE = ON_ROOM.read(
                     "stream.xrevrange", "Returns the events between two ids, newest first.")
             .redisOnly("XREVRANGE", -4, KeySpec.ONE)
-            .countedAs("consume");
+            .withMetricLabel("consume");
     public static final CommandSpec XREAD = ALL.read(
                     "stream.xread", "Returns the events after an id, with optional long polling.")
             .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
-            .countedAs("consume")
+            .withMetricLabel("consume")
             .with(CommandTrait.WAITS);
     public static final CommandSpec SUBSCRIBE = ON_ROOM.read("stream.subscribe", "Subscribes to the events of a room.")
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec UNSUBSCRIBE = ON_ROOM.read("stream.unsubscribe", "Ends a subscription to a room.")
             .flagged(RedisCommandFlag.LOADING)
-            .countedAs("subscribe")
+            .withMetricLabel("subscribe")
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec CORRELATED = ALL.read(
                     "stream.correlated", "Returns the events with a correlation id, from all rooms.")
             .takes(CORRELATION_ID, CommonCommandFields.PAGING)
-            .returns(FOUND_EVENTS, EVENT_PAGE_METADATA)
-            .countedAs("search")
-            .at(CommandRoute.get("/api/v1/events"));
+            .returns(LISTED_EVENTS, EVENT_PAGE_METADATA)
+            .withMetricLabel("search")
+            .route(CommandRoute.get("/api/v1/events"));
     public static final CommandSpec DESCENDANTS = ALL.read(
                     "stream.descendants", "Returns the events that an event has caused.")
             .takes(ID, CommonCommandFields.PAGING)
-            .returns(FOUND_EVENTS, EVENT_PAGE_METADATA)
-            .countedAs("search")
-            .at(CommandRoute.get("/api/v1/events/{id}/descendants"));
-    public static final CommandSpec CREATE_COMMAND = ON_ROOM.configure("stream.create", "Creates a room.")
+            .returns(LISTED_EVENTS, EVENT_PAGE_METADATA)
+            .withMetricLabel("search")
+            .route(CommandRoute.get("/api/v1/events/{id}/descendants"));
+    public static final CommandSpec CREATE_ROOM = ON_ROOM.configure("stream.create", "Creates a room.")
             .takes(optional(RETENTION, COMPACTION))
             .returns(CommonCommandFields.SUCCESS, ROOM, CommonCommandFields.CREATED)
             .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
-            .at(CommandRoute.post("/stream/{room}").compatible());
+            .route(CommandRoute.post("/stream/{room}").compatible());
     public static final CommandSpec GET_OR_CREATE = ON_ROOM.configure(
                     "stream.get_or_create", "Creates a room, or changes its settings.")
-            .variantOf(CREATE_COMMAND)
-            .retried(RetrySafety.FREELY)
+            .variantOf(CREATE_ROOM)
+            .withRetrySafety(RetrySafety.FREELY)
             .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
-            .at(CONFIGURE_ROUTE)
-            .at(CommandRoute.put("/stream/{room}").compatible());
+            .route(CONFIGURE_ROUTE)
+            .route(CommandRoute.put("/stream/{room}").compatible());
     public static final CommandSpec SCONFIGURE = ALL.configure(
                     "stream.sconfigure", "Creates a room, or changes its retention.")
             .redisOnly("SCONFIGURE", -4, KeySpec.ONE, DENYOOM);
@@ -323,17 +324,17 @@ public final class StreamDescriptors {
                     array("rooms", STRING, "The names of the rooms."),
                     optional(INTERNAL_NAMES),
                     CommonCommandFields.COUNT)
-            .at(CommandRoute.get("/stream/list").compatible());
-    public static final CommandSpec ROOMS = ALL.read("stream.rooms", "Lists rooms with their statistics.")
+            .route(CommandRoute.get("/stream/list").compatible());
+    public static final CommandSpec LIST_WITH_STATS = ALL.read("stream.rooms", "Lists rooms with their statistics.")
             .takes(optional(CommonCommandFields.PREFIX), CommonCommandFields.PAGING)
             .returns(pageOf(ROOM_INFO, "The rooms."))
-            .countedAs("list")
-            .at(CommandRoute.get("/api/v1/streams"));
+            .withMetricLabel("list")
+            .route(CommandRoute.get("/api/v1/streams"));
     public static final CommandSpec INFO = ON_ROOM.read(
                     "stream.info", "Returns the settings and the statistics of a room.")
             .returns(ROOM_INFO)
-            .countedAs("stats")
-            .at(CommandRoute.get("/api/v1/streams/{room}"));
+            .withMetricLabel("stats")
+            .route(CommandRoute.get("/api/v1/streams/{room}"));
     public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns statistics for a room.")
             .returns(
                     NAME,
@@ -346,16 +347,16 @@ public final class StreamDescriptors {
                     integer("dropped", "A statistic of the hivellm/synap-compatible API."),
                     CommonCommandFields.CREATED_AT,
                     GENERATION)
-            .at(CommandRoute.get("/stream/{room}/stats").compatible());
-    public static final CommandSpec XINFO = ALL.other(
+            .route(CommandRoute.get("/stream/{room}/stats").compatible());
+    public static final CommandSpec XINFO = ALL.declare(
                     Permission.READ, "stream.xinfo", "Describes rooms, groups and consumers.")
             .redisOnly("XINFO", -2, KeySpec.AFTER_SUBCOMMAND)
-            .countedAs("stats");
+            .withMetricLabel("stats");
     public static final CommandSpec DELETE = ON_ROOM.configure("stream.delete", "Removes a room with its events.")
             .takes(optional(DeliveryFields.FORCE))
             .returns(CommonCommandFields.SUCCESS, DELETED_NAME)
-            .at(CommandRoute.delete("/api/v1/streams/{room}").status(204))
-            .at(CommandRoute.delete("/stream/{room}").compatible());
+            .route(CommandRoute.delete("/api/v1/streams/{room}").withStatus(204))
+            .route(CommandRoute.delete("/stream/{room}").compatible());
 
     private StreamDescriptors() {}
 }

@@ -67,7 +67,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         clear();
         streamStore = store;
         // Reserve extra space, because the last event that is added can exceed bytesMax.
-        copies.ensure(Math.addExact(bytesMax, COPIED_BYTES_MAX), 0);
+        copies.ensureCapacity(Math.addExact(bytesMax, COPIED_BYTES_MAX), 0);
         reserve(eventsMax);
     }
 
@@ -91,7 +91,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         offsets[count] = StoredStreamEvent.offset(event);
         idMillis[count] = StoredStreamEvent.idMillis(event);
         idSequences[count] = StoredStreamEvent.idNumber(event);
-        times[count] = access.toWall(StoredStreamEvent.time(event));
+        times[count] = access.toWall(StoredStreamEvent.appendTimeMillis(event));
         fieldCounts[count] = StoredStreamEvent.fieldCount(event);
         lengths[count] = length;
         fieldPositions[count] = usedBytes;
@@ -132,7 +132,10 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
             fieldCounts[count] = in.readInt();
             byte[] fields = in.readNBytes(in.readInt());
             RawMemory.copy(
-                    fields, 0, copies.ensure((long) usedBytes + fields.length, usedBytes) + usedBytes, fields.length);
+                    fields,
+                    0,
+                    copies.ensureCapacity((long) usedBytes + fields.length, usedBytes) + usedBytes,
+                    fields.length);
             lengths[count] = fields.length;
             fieldPositions[count] = usedBytes;
             usedBytes += fields.length;
@@ -172,7 +175,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         if (handle == null) {
             return copies.address() + fieldPositions[index];
         }
-        long target = largeBuffer.ensure(lengths[index], 0);
+        long target = largeBuffer.ensureCapacity(lengths[index], 0);
         handle.copy(0, lengths[index], target);
         return target;
     }
@@ -191,7 +194,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         Arrays.fill(largeHandles, 0, count, null);
         count = 0;
         usedBytes = 0;
-        copies.shrinkTo(RETAINED_BYTES_MAX);
-        largeBuffer.shrinkTo(RETAINED_BYTES_MAX);
+        copies.releaseIfLargerThan(RETAINED_BYTES_MAX);
+        largeBuffer.releaseIfLargerThan(RETAINED_BYTES_MAX);
     }
 }

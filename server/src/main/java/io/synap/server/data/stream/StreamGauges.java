@@ -112,8 +112,8 @@ public final class StreamGauges implements MetricSource {
             }
         });
         Map<String, Integer> subscribers = new TreeMap<>();
-        subscriberCounts.forEach(
-                (name, count) -> subscribers.merge(roomLabels.apply(BinaryNameEscaper.of(name)), count, Integer::sum));
+        subscriberCounts.forEach((name, count) ->
+                subscribers.merge(roomLabels.apply(BinaryNameEscaper.escape(name)), count, Integer::sum));
         families.gauge(
                 "stream_subscribers",
                 "Live subscriptions to a room.",
@@ -135,13 +135,14 @@ public final class StreamGauges implements MetricSource {
             roomsRead = 0;
             shard.lockForInspection();
             try {
-                for (StreamRoom room : shard.streams().after(after)) {
+                for (StreamRoom room : shard.streams().roomsAfter(after)) {
                     if (roomsRead == SLICE_ROOMS) {
                         break;
                     }
                     roomsRead++;
                     after = room.name();
-                    rooms.merge(roomLabels.apply(BinaryNameEscaper.of(room.name())), statsOf(room), RoomStats::merge);
+                    rooms.merge(
+                            roomLabels.apply(BinaryNameEscaper.escape(room.name())), statsOf(room), RoomStats::merge);
                     addGroups(groups, room);
                 }
             } finally {
@@ -152,7 +153,7 @@ public final class StreamGauges implements MetricSource {
 
     private RoomStats statsOf(StreamRoom room) {
         long first = room.firstEvent();
-        long age = first == 0 ? 0 : Math.max(0, clock.now() - StoredStreamEvent.time(first));
+        long age = first == 0 ? 0 : Math.max(0, clock.now() - StoredStreamEvent.appendTimeMillis(first));
         return new RoomStats(room.length(), room.nextOffset() - 1, age, room.unsealedBytes(), room.sealedBytes());
     }
 
@@ -167,9 +168,9 @@ public final class StreamGauges implements MetricSource {
         }
         for (SharedConsumerGroup consumerGroup : roomGroups.all()) {
             GroupStats groupStats = new GroupStats(
-                    BinaryNameEscaper.of(consumerGroup.name()),
-                    BinaryNameEscaper.of(room.name()),
-                    consumerGroup.consumerLag(),
+                    BinaryNameEscaper.escape(consumerGroup.name()),
+                    BinaryNameEscaper.escape(room.name()),
+                    consumerGroup.offsetLag(),
                     consumerGroup.pendingCount(),
                     consumerGroup.deadLetterCount());
             if (groups.size() < groupLabelsMax) {

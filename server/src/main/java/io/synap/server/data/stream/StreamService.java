@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #append} appends all events atomically.
  * </ol>
  *
- * <p>Readers access a room directly between {@link #open} and {@link #close}, under the shard's lock. Shared consumer
+ * <p>Readers access a room directly between {@link #lockAndFindRoom} and {@link #unlock}, under the shard's lock. Shared consumer
  * groups are in {@link SharedGroupService}.
  *
  * <p>A method that throws {@link SynapException} has changed nothing. If the engine refuses an operation, the
@@ -55,10 +55,10 @@ public final class StreamService {
     private boolean serverWritesAllowed;
 
     // Whether the append that is being encoded includes a trim.
-    private boolean trims;
+    private boolean hasTrim;
 
     /** The writer position of the event count, which {@link #endAppend} fills in. */
-    private long eventCountMark;
+    private long eventCountPosition;
 
     private int eventCount;
 
@@ -66,7 +66,7 @@ public final class StreamService {
      * The writer position of the current event's 8-byte header (field count and byte length), which {@link #endEvent}
      * fills in.
      */
-    private long fieldsMark;
+    private long eventHeaderPosition;
 
     private int fieldCount;
 
@@ -77,7 +77,7 @@ public final class StreamService {
     }
 
     /** Sets a listener that receives each applied append in encoded form, valid during the call. */
-    public StreamService onAppended(LongConsumer listener) {
+    public StreamService withAppendListener(LongConsumer listener) {
         appendListener = listener;
         return this;
     }
@@ -94,7 +94,7 @@ public final class StreamService {
 
     private void ensureWritable(long room, int length) {
         if (!serverWritesAllowed) {
-            access.ensureWritable(room, length);
+            access.requireUnreservedRoom(room, length);
         }
     }
 
@@ -118,9 +118,9 @@ public final class StreamService {
         StreamLimits.checkNotNegative("memory_bytes", requested.memoryBytes());
         Settings settings = requested.memoryBytes() == null && requested.compacted() == null
                 ? requested
-                : access.history().validateSettings(requested, configOf(room, mode));
+                : access.history().validateAndNormalizeSettings(requested, baseConfigFor(room, mode));
         Bytes name = Bytes.of(room);
-        Settings defaults = mode == Mode.UPDATE ? null : access.defaultsOf(room);
+        Settings defaults = mode == Mode.UPDATE ? null : access.defaultRoomSettings(room);
         if (defaults == null) {
             return execute(new StreamOperation.Configure(name, mode, settings));
         }
@@ -146,12 +146,12 @@ public final class StreamService {
      * Returns the configuration to which a request's changes apply: the room's current one, or the unbounded one for a
      * room to be created.
      */
-    private StreamRoom.Config configOf(NativeRange room, Mode mode) {
+    private StreamRoom.Config baseConfigFor(NativeRange room, Mode mode) {
         try {
-            StreamRoom existing = open(room);
+            StreamRoom existing = lockAndFindRoom(room);
             return existing == null || mode == Mode.CREATE ? StreamRoom.Config.UNBOUNDED : existing.config();
         } finally {
-            close();
+            unlock();
         }
     }
 
@@ -181,7 +181,7 @@ public final class StreamService {
             StreamLimits.checkName(roomLength);
         }
         writer.begin(OperationType.ROOM_APPEND, room, roomLength).putByte(create ? 1 : 0);
-        trims = false;
+        hasTrim = false;
         eventCount = 0;
         return this;
     }
@@ -189,7 +189,7 @@ public final class StreamService {
     /** Lets the append trim the room as {@link #trim} does; to be called before the first event is added. */
     public StreamService withTrim(Trim trim) {
         StreamOperationCodec.writeTrim(normalizeTrim(trim), writer);
-        trims = true;
+        hasTrim = true;
         return this;
     }
 
@@ -207,10 +207,10 @@ public final class StreamService {
      */
     public StreamService beginEvent(EventId.Kind kind, long millis, long number) {
         if (eventCount == 0) {
-            if (!trims) {
+            if (!hasTrim) {
                 writer.putByte(Trim.By.NOTHING.code());
             }
-            eventCountMark = writer.mark();
+            eventCountPosition = writer.position();
             writer.putInt(0);
         } else {
             endEvent();
@@ -223,7 +223,7 @@ public final class StreamService {
         if (kind == EventId.Kind.EXPLICIT) {
             writer.putLong(number);
         }
-        fieldsMark = writer.mark();
+        eventHeaderPosition = writer.position();
         writer.putInt(0).putInt(0);
         fieldCount = 0;
         return this;
@@ -245,7 +245,7 @@ public final class StreamService {
     }
 
     private StreamService field(int code, long name, int nameLength, long value, int valueLength) {
-        long bytes = writer.mark() - fieldsMark + nameLength + (long) valueLength;
+        long bytes = writer.position() - eventHeaderPosition + nameLength + (long) valueLength;
         // The event's 8-byte header does not count toward the limit.
         if (bytes > access.messageLimit(eventBytesMax) + 8L) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
@@ -257,8 +257,8 @@ public final class StreamService {
     }
 
     private void endEvent() {
-        writer.patchInt(fieldsMark, fieldCount);
-        writer.patchInt(fieldsMark + 4, (int) (writer.mark() - fieldsMark - 8));
+        writer.patchInt(eventHeaderPosition, fieldCount);
+        writer.patchInt(eventHeaderPosition + 4, (int) (writer.position() - eventHeaderPosition - 8));
     }
 
     /** The size of the append so far, for {@link ShardAccessor#hasLogSpace}. */
@@ -287,7 +287,7 @@ public final class StreamService {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there are no events");
         }
         endEvent();
-        writer.patchInt(eventCountMark, eventCount);
+        writer.patchInt(eventCountPosition, eventCount);
         return writer.end();
     }
 
@@ -325,25 +325,31 @@ public final class StreamService {
      * ENTRIES_ADDED_TOO_SMALL.
      *
      * @param entriesAdded how many events were ever added; -1 for no change
-     * @param removed the greatest id of a removed event; 0-0 for no change
+     * @param maxDeletedId the greatest id of a removed event; 0-0 for no change
      */
-    public OperationOutcome setId(NativeRange room, StreamIdCodec last, long entriesAdded, StreamIdCodec removed) {
+    public OperationOutcome setLastId(
+            NativeRange room, StreamIdCodec lastId, long entriesAdded, StreamIdCodec maxDeletedId) {
         ensureWritable(room);
         return execute(new StreamOperation.SetId(
-                Bytes.of(room), last.millis(), last.sequence(), entriesAdded, removed.millis(), removed.sequence()));
+                Bytes.of(room),
+                lastId.millis(),
+                lastId.sequence(),
+                entriesAdded,
+                maxDeletedId.millis(),
+                maxDeletedId.sequence()));
     }
 
     private OperationOutcome execute(StreamOperation operation) {
         return access.write(StreamOperationCodec.write(operation, writer), ShardAccessor.noSink());
     }
 
-    /** Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #close}. */
-    public @Nullable StreamRoom open(NativeRange room) {
+    /** Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #unlock}. */
+    public @Nullable StreamRoom lockAndFindRoom(NativeRange room) {
         return access.openRoom(room.address(), room.length());
     }
 
-    /** Unlocks the shard that {@link #open} locked. */
-    public void close() {
+    /** Unlocks the shard that {@link #lockAndFindRoom} locked. */
+    public void unlock() {
         access.close();
     }
 }

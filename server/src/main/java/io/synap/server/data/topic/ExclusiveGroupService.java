@@ -61,11 +61,11 @@ public final class ExclusiveGroupService {
             long sessionTimeoutMillis) {
         TopicShardLookup.checkName(group, "a group's name");
         checkSessionTimeout(sessionTimeoutMillis);
-        access.ensureServing();
+        access.requireCanLogWrite();
         boolean isShared = source == Source.TOPIC && shards.authoritativeCopy(sourceName) != null;
         // A shared topic's metadata comes from the local copy, so its shard need not be locked.
         long shardMask = shards.shardBit(group) | (isShared ? 0 : shards.shardBit(sourceName));
-        access.ensureServed(shardMask);
+        access.requireShardsServed(shardMask);
         // Checked before the limits: applications create their group at each start, and expect GROUP_EXISTS even on a
         // full server.
         if (find(group) != null) {
@@ -75,14 +75,14 @@ public final class ExclusiveGroupService {
         if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax()) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
-        access.admit(
+        access.admitMessagingGrowth(
                 group.length() + sourceName.length() + (long) GROUP_BYTES + PARTITION_BYTES * limits.partitionsMax());
         access.begin(shardMask);
         try {
             if (shards.lockedGroup(group) != null) {
                 throw new SynapException(ErrorCode.GROUP_EXISTS);
             }
-            int actualPartitions = partitionsOf(source, sourceName, isShared);
+            int actualPartitions = sourcePartitionCount(source, sourceName, isShared);
             if (partitions != 0 && partitions != actualPartitions) {
                 throw TopicShardLookup.invalid("there are " + actualPartitions + " partitions, not " + partitions);
             }
@@ -99,7 +99,7 @@ public final class ExclusiveGroupService {
      * Returns the source's partition count; the shards are locked. The deletion of a shared topic updates the topic's
      * local copy before it locks the shards, so it cannot miss a group that is being created.
      */
-    private int partitionsOf(Source source, Bytes sourceName, boolean wasShared) {
+    private int sourcePartitionCount(Source source, Bytes sourceName, boolean wasShared) {
         if (source == Source.ROOM) {
             if (shards.lockedRoom(sourceName) == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
@@ -152,6 +152,7 @@ public final class ExclusiveGroupService {
                     ErrorCode.LIMIT_REACHED,
                     "the group has " + limits.membersMax() + " members (limits.group_members_max)"));
         }
+        // The first few members of a group are admitted without a check of the heap limit.
         if (state.members().size() >= RetainedHeapLimit.CONSUMERS_MIN && state.member(member) == null) {
             RetainedHeapLimit.check();
         }
@@ -188,7 +189,7 @@ public final class ExclusiveGroupService {
      * @throws SynapException GROUP_NOT_FOUND, MEMBER_NOT_FOUND, STALE_GENERATION, PARTITION_NOT_FOUND,
      *     PARTITION_NOT_ASSIGNED; OFFSET_OUT_OF_RANGE for an offset after the partition's end
      */
-    public long commit(Bytes group, Bytes member, long generation, List<PartitionOffset> offsets) {
+    public long commitOffsets(Bytes group, Bytes member, long generation, List<PartitionOffset> offsets) {
         ExclusiveGroupState state = get(group);
         checkOffsets(state, offsets);
         if (member.length() == 0 && !state.members().isEmpty()) {
@@ -206,7 +207,7 @@ public final class ExclusiveGroupService {
      * @return the generation
      * @throws SynapException GROUP_NOT_FOUND, PARTITION_NOT_FOUND, OFFSET_OUT_OF_RANGE
      */
-    public long reset(Bytes group, List<PartitionOffset> offsets) {
+    public long resetOffsets(Bytes group, List<PartitionOffset> offsets) {
         checkOffsets(get(group), offsets);
         return shards.execute(new TopicOperation.ResetOffsets(group, offsets));
     }
@@ -215,7 +216,7 @@ public final class ExclusiveGroupService {
         if (offsets.isEmpty()) {
             throw TopicShardLookup.invalid("there are no offsets");
         }
-        List<PartitionStats> partitions = partitions(
+        List<PartitionStats> partitions = requirePartitionStats(
                 group, offsets.stream().map(PartitionOffset::partition).toList());
         for (int i = 0; i < offsets.size(); i++) {
             PartitionOffset requested = offsets.get(i);
@@ -269,9 +270,9 @@ public final class ExclusiveGroupService {
      *
      * @throws SynapException PARTITION_NOT_FOUND, also when a partition's room was deleted
      */
-    public List<PartitionStats> partitions(ExclusiveGroupState group, List<Integer> numbers) {
-        List<PartitionStats> partitions = new ArrayList<>(numbers.size());
-        for (PartitionStats stats : findPartitions(group, numbers)) {
+    public List<PartitionStats> requirePartitionStats(ExclusiveGroupState group, List<Integer> partitionIds) {
+        List<PartitionStats> partitions = new ArrayList<>(partitionIds.size());
+        for (PartitionStats stats : findPartitionStats(group, partitionIds)) {
             if (stats == null) {
                 throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
             }
@@ -280,10 +281,10 @@ public final class ExclusiveGroupService {
         return partitions;
     }
 
-    /** Like {@link #partitions}, but the list has null for a partition whose room was deleted. */
-    public List<@Nullable PartitionStats> findPartitions(ExclusiveGroupState group, List<Integer> numbers) {
-        List<Bytes> rooms = new ArrayList<>(numbers.size());
-        for (int partition : numbers) {
+    /** Like {@link #requirePartitionStats}, but the list has null for a partition whose room was deleted. */
+    public List<@Nullable PartitionStats> findPartitionStats(ExclusiveGroupState group, List<Integer> partitionIds) {
+        List<Bytes> rooms = new ArrayList<>(partitionIds.size());
+        for (int partition : partitionIds) {
             if (partition < 0 || partition >= group.partitions()) {
                 throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
             }
@@ -292,14 +293,16 @@ public final class ExclusiveGroupService {
         return shards.rooms(rooms);
     }
 
-    /** Like {@link #findPartitions}, for all partitions. */
-    public List<@Nullable PartitionStats> allPartitions(ExclusiveGroupState group) {
-        return findPartitions(
+    /** Like {@link #findPartitionStats}, for all partitions. */
+    public List<@Nullable PartitionStats> findAllPartitionStats(ExclusiveGroupState group) {
+        return findPartitionStats(
                 group, IntStream.range(0, group.partitions()).boxed().toList());
     }
 
     private static Bytes roomOf(ExclusiveGroupState group, int partition) {
-        return group.source() == Source.ROOM ? group.sourceName() : TopicService.room(group.sourceName(), partition);
+        return group.source() == Source.ROOM
+                ? group.sourceName()
+                : TopicService.partitionRoom(group.sourceName(), partition);
     }
 
     private static void checkSessionTimeout(long millis) {

@@ -29,6 +29,6 @@ public record PartitionStats(
 
     /** The lag in events of a group with this committed offset. */
     public long lag(long committed) {
-        return StreamRoom.countFrom(committed, firstOffset, nextOffset, events);
+        return StreamRoom.countOffsetsFrom(committed, firstOffset, nextOffset, events);
     }
 }

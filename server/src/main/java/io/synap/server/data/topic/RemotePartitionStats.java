@@ -31,14 +31,14 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
     private static final String READ = "read partition stats";
 
     static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
-        rpcClient.onShards(READ, RemotePartitionStats::handleRequest);
+        rpcClient.registerShardHandler(READ, RemotePartitionStats::handleRequest);
     }
 
     /** Requests the statistics in parallel from the shard groups that serve these rooms. Does not block. */
     static CompletableFuture<RemotePartitionStats> request(ShardGroupTopology groups, List<Bytes> rooms) {
         Map<Integer, List<Bytes>> byGroup =
                 rooms.stream().collect(Collectors.groupingBy(room -> groups.owner(HashSlots.shardOf(room.toArray()))));
-        boolean withHistory = groups.othersAllow(FeatureLevel.HISTORY);
+        boolean withHistory = groups.otherGroupsSupportLevel(FeatureLevel.HISTORY);
         CompletableFuture<RemotePartitionStats> combined = CompletableFuture.completedFuture(NONE);
         for (Map.Entry<Integer, List<Bytes>> entry : byGroup.entrySet()) {
             combined = combined.thenCombine(

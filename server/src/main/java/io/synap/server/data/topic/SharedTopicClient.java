@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
  * groups span several shard groups; such topics are changed only through the {@link SharedTopicCoordinator}. Confined
  * to one event loop.
  *
- * <p>A method that needs an RPC response throws the exception from {@link CommandExecutor#suspend}. When the response
+ * <p>A method that needs an RPC response throws the exception from {@link CommandExecutor#prepareSuspension}. When the response
  * arrives, the command handler runs again from its start and calls the same method, which then returns normally.
  */
 public final class SharedTopicClient {
@@ -53,7 +53,7 @@ public final class SharedTopicClient {
         if (!isShared(topic) && !needsSharing(SharedTopic.shards(topic, partitions))) {
             return false;
         }
-        if (settings.memoryBytes() != null && !groups.othersAllow(FeatureLevel.HISTORY)) {
+        if (settings.memoryBytes() != null && !groups.otherGroupsSupportLevel(FeatureLevel.HISTORY)) {
             throw new SynapException(
                     ErrorCode.FEATURE_NOT_READY,
                     "memory_bytes of a topic needs feature level " + FeatureLevel.HISTORY + " in all shard groups");
@@ -110,7 +110,7 @@ public final class SharedTopicClient {
                     scatterGather, ColocationRules.SHARE_TOPICS, _ -> ColocationRules.shareRequest(Set.of(topic), 0));
             // Convert the topic only if it exists. Otherwise the resumed handler finds no shared topic, and fails
             // above.
-            throw executor.suspend(scatterGather
+            throw executor.prepareSuspension(scatterGather
                     .start(CoordinatorCall.COORDINATOR_JOB_GROUP, shards -> TopicPartExecutor.exists(shards, topic))
                     .thenCompose(exists -> exists ? share.start() : CompletableFuture.completedFuture(false)));
         }
@@ -118,17 +118,18 @@ public final class SharedTopicClient {
 
     /** Returns the statistics of partitions that this shard group does not serve. */
     RemotePartitionStats stats(List<Bytes> rooms) {
-        RemotePartitionStats fetched =
-                Objects.requireNonNullElse(executor.resumedWith(RemotePartitionStats.class), RemotePartitionStats.NONE);
+        RemotePartitionStats fetched = Objects.requireNonNullElse(
+                executor.suspendedWorkResult(RemotePartitionStats.class), RemotePartitionStats.NONE);
         if (fetched.hasAll(rooms)) {
             return fetched;
         }
-        throw executor.suspend(RemotePartitionStats.request(groups, rooms).thenApply(fetched::merge));
+        throw executor.prepareSuspension(
+                RemotePartitionStats.request(groups, rooms).thenApply(fetched::merge));
     }
 
     /** Whether the handler is running again after the coordinator's response. */
     private boolean isResumed() {
-        return executor.resumedWith(Boolean.class) != null;
+        return executor.suspendedWorkResult(Boolean.class) != null;
     }
 
     private boolean isShared(Bytes topic) {
@@ -140,7 +141,7 @@ public final class SharedTopicClient {
      * migration would separate its parts.
      */
     private boolean needsSharing(long shards) {
-        if (groups.others().isEmpty() || groups.isInOneGroup(shards)) {
+        if (groups.otherGroups().isEmpty() || groups.isInOneGroup(shards)) {
             return false;
         }
         ensureFeatureLevel();
@@ -157,6 +158,6 @@ public final class SharedTopicClient {
     }
 
     private RuntimeException suspend(String rpcName, CoordinatorCall.Request request) {
-        return executor.suspend(new CoordinatorCall(groups.scatterGather(), rpcName, request).start());
+        return executor.prepareSuspension(new CoordinatorCall(groups.scatterGather(), rpcName, request).start());
     }
 }

@@ -70,7 +70,7 @@ public final class SharedTopicCoordinator {
     private static final long RETRY_MILLIS = 500;
 
     /** The longest wait for the lock; shorter than the RPC timeout. */
-    private static final long LOCK_SECONDS_MAX = 3;
+    private static final long LOCK_WAIT_SECONDS_MAX = 3;
 
     /** The maximum number of topics in one RPC. */
     private static final int PAGE_TOPICS = 256;
@@ -78,13 +78,13 @@ public final class SharedTopicCoordinator {
     /**
      * The size limit of all topic metadata. It is half of the limit for system records, which also store user accounts.
      */
-    private static final long BYTES_MAX = 8L << 20;
+    private static final long METADATA_BYTES_MAX = 8L << 20;
 
     private static final int TOPIC_OVERHEAD_BYTES = 256;
 
     private final ShardGroupRpcClient rpcClient;
     private final DataNode node;
-    private final ShardGroupTopology groups;
+    private final ShardGroupTopology topology;
 
     /** This group's shared topics by name, which are authoritative in group 1. */
     private final SharedTopicTable table;
@@ -111,15 +111,15 @@ public final class SharedTopicCoordinator {
     private SharedTopicCoordinator(ShardGroupRpcClient rpcClient) {
         this.rpcClient = rpcClient;
         this.node = rpcClient.node();
-        this.groups = node.groups();
-        this.table = groups.sharedTopics();
+        this.topology = node.groups();
+        this.table = topology.sharedTopics();
         this.random = node.newRandom();
         this.store = new SharedTopicCopyStore(rpcClient);
         this.attempts = new RpcAttempts(node, "topics");
     }
 
     /** Registers this member's handlers for all RPCs about topics, and starts the background thread. */
-    public static void connect(ShardGroupRpcClient rpcClient, TopicLimits limits) {
+    public static void start(ShardGroupRpcClient rpcClient, TopicLimits limits) {
         SharedTopicCoordinator coordinator = new SharedTopicCoordinator(rpcClient);
         coordinator.store.registerRpcHandlers();
         TopicPartExecutor.registerRpcHandlers(rpcClient, limits, coordinator.store);
@@ -137,18 +137,18 @@ public final class SharedTopicCoordinator {
         coordinator.registerHandler(ColocationRules.SHARE_TOPICS, in -> {
             List<Bytes> names = ShardGroupRpcCodec.readNames(in);
             int targetGroup = in.readInt();
-            return () -> coordinator.share(names, targetGroup);
+            return () -> coordinator.convertToShared(names, targetGroup);
         });
         // A restore from a backup is visible only as a leader change, so every such change invalidates the confirmed
         // copies.
-        coordinator.groups.onChange(coordinator::invalidate);
-        coordinator.node.onRoleChange(coordinator::invalidate);
+        coordinator.topology.addChangeListener(coordinator::invalidateCopiesAndRequestRepair);
+        coordinator.node.onRoleChange(coordinator::invalidateCopiesAndRequestRepair);
         // The topic copies and the feature level are stored as system records.
         coordinator.node.records().onChange(_ -> coordinator.wakeUp.release());
-        var _ = rpcClient.run(coordinator::run);
+        var _ = rpcClient.tryRunInBackground(coordinator::runBackgroundLoop);
     }
 
-    private void invalidate() {
+    private void invalidateCopiesAndRequestRepair() {
         confirmedCopiesByGroup.clear();
         needsRepair.set(true);
         wakeUp.release();
@@ -165,8 +165,8 @@ public final class SharedTopicCoordinator {
     }
 
     private void registerHandler(String rpcName, ChangeReader reader) {
-        rpcClient.on(rpcName, request -> {
-            if (!lock.tryLock(LOCK_SECONDS_MAX, TimeUnit.SECONDS)) {
+        rpcClient.registerHandler(rpcName, request -> {
+            if (!lock.tryLock(LOCK_WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new SynapException(ErrorCode.NO_LEADER, "another change of a topic waits for a shard group");
             }
             try {
@@ -186,13 +186,13 @@ public final class SharedTopicCoordinator {
     /**
      * The loop of the background thread. It sleeps until it is woken up, and retries on a timer only after a failure.
      */
-    private void run() throws InterruptedException {
+    private void runBackgroundLoop() throws InterruptedException {
         while (true) {
             wakeUp.drainPermits();
             boolean isCoordinator = node.role() == ReplicationRole.PRIMARY
-                    && groups.ownGroup() == ShardGroupTopology.FIRST
-                    && (store.isUsed() || ColocationRules.canShareTopics(groups));
-            if (!isCoordinator || tryCompleteAll()) {
+                    && topology.ownGroup() == ShardGroupTopology.FIRST
+                    && (store.isUsed() || ColocationRules.canShareTopics(topology));
+            if (!isCoordinator || tryCompleteChangesAndRepair()) {
                 wakeUp.acquire();
             } else {
                 var _ = wakeUp.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
@@ -200,12 +200,12 @@ public final class SharedTopicCoordinator {
         }
     }
 
-    private boolean tryCompleteAll() throws InterruptedException {
+    private boolean tryCompleteChangesAndRepair() throws InterruptedException {
         if (!lock.tryLock()) {
             return false;
         }
         try {
-            completeAll();
+            completeChangesAndRepair();
             lastLoggedFailure = "";
             return true;
         } catch (IOException | RuntimeException e) {
@@ -224,11 +224,11 @@ public final class SharedTopicCoordinator {
      * Completes all pending changes, and then repairs the active topics if needed. Deletions come first, because they
      * can free the space that a creation waits for.
      */
-    private void completeAll() throws IOException, InterruptedException {
-        complete(topic -> topic.state() == State.DELETING);
-        complete(topic -> topic.state() != State.ACTIVE);
+    private void completeChangesAndRepair() throws IOException, InterruptedException {
+        applyToShardsAndSyncCopies(topic -> topic.state() == State.DELETING);
+        applyToShardsAndSyncCopies(topic -> topic.state() != State.ACTIVE);
         if (needsRepair.getAndSet(false)) {
-            complete(topic -> topic.state() == State.ACTIVE);
+            applyToShardsAndSyncCopies(topic -> topic.state() == State.ACTIVE);
         }
     }
 
@@ -278,7 +278,7 @@ public final class SharedTopicCoordinator {
             throws IOException, InterruptedException {
         SharedTopic before = table.find(name);
         try {
-            complete(topic -> topic.name().equals(name) && isPending.test(topic));
+            applyToShardsAndSyncCopies(topic -> topic.name().equals(name) && isPending.test(topic));
         } catch (SynapException e) {
             // True if the pending change is a creation or deletion of the very topic that this request names.
             boolean hasBegun =
@@ -291,7 +291,7 @@ public final class SharedTopicCoordinator {
      * Converts the named topics to shared ones. Unless {@code targetGroup} is 0, also brings that group's copies up to
      * date.
      */
-    private void share(List<Bytes> names, int targetGroup) throws IOException, InterruptedException {
+    private void convertToShared(List<Bytes> names, int targetGroup) throws IOException, InterruptedException {
         if (!names.isEmpty()) {
             completePending(Set.copyOf(names));
             List<SharedTopic> added = names.stream()
@@ -301,8 +301,8 @@ public final class SharedTopicCoordinator {
             ensureCapacity(added);
             commitAndComplete(added);
         }
-        if (targetGroup != 0 && targetGroup != groups.ownGroup()) {
-            copyTo(targetGroup);
+        if (targetGroup != 0 && targetGroup != topology.ownGroup()) {
+            syncGroup(targetGroup);
         }
     }
 
@@ -310,11 +310,11 @@ public final class SharedTopicCoordinator {
         long bytes = Stream.concat(table.all().values().stream(), added.stream())
                 .mapToLong(topic -> TOPIC_OVERHEAD_BYTES + 2L * topic.name().length())
                 .sum();
-        if (bytes > BYTES_MAX) {
+        if (bytes > METADATA_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "the metadata of topics that use several shards would exceed " + BYTES_MAX + " bytes; delete"
-                            + " topics, or give their names a {hash tag}");
+                    "the metadata of topics that use several shards would exceed " + METADATA_BYTES_MAX
+                            + " bytes; delete" + " topics, or give their names a {hash tag}");
         }
     }
 
@@ -323,7 +323,7 @@ public final class SharedTopicCoordinator {
         // Shared topics require a minimum feature level (data format version).
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
         try {
-            for (List<SharedTopic> page : pages(changes)) {
+            for (List<SharedTopic> page : splitIntoPages(changes)) {
                 var _ = store.update(SystemRecordOperation.ANY_VERSION, page, List.of());
             }
             completePending(changes.stream().map(SharedTopic::name).collect(Collectors.toSet()));
@@ -333,25 +333,25 @@ public final class SharedTopicCoordinator {
     }
 
     private void completePending(Set<Bytes> names) throws IOException, InterruptedException {
-        complete(topic -> topic.state() != State.ACTIVE && names.contains(topic.name()));
+        applyToShardsAndSyncCopies(topic -> topic.state() != State.ACTIVE && names.contains(topic.name()));
     }
 
     /**
      * Applies the state of the selected topics to the shards, and returns when all groups have the same copies. Sends
      * nothing if no topic is selected and all copies are confirmed.
      */
-    private void complete(Predicate<SharedTopic> selected) throws IOException, InterruptedException {
-        copyToAll();
+    private void applyToShardsAndSyncCopies(Predicate<SharedTopic> selected) throws IOException, InterruptedException {
+        syncAllGroups();
         List<SharedTopic> pending =
                 table.all().values().stream().filter(selected).toList();
         if (pending.isEmpty()) {
             return;
         }
         rpcClient.awaitCommitted();
-        for (List<SharedTopic> page : pages(pending)) {
+        for (List<SharedTopic> page : splitIntoPages(pending)) {
             commitResults(page, TopicPartExecutor.execute(rpcClient::gather, page));
         }
-        copyToAll();
+        syncAllGroups();
     }
 
     /**
@@ -383,23 +383,23 @@ public final class SharedTopicCoordinator {
     }
 
     /** Updates the copies of all other groups, a second time if group 1 has adopted topics in the first pass. */
-    private void copyToAll() throws InterruptedException {
+    private void syncAllGroups() throws InterruptedException {
         Map<Bytes, SharedTopic> before = table.all();
-        copyToEach();
+        syncEachGroupOnce();
         // The groups that were updated first lack the topics adopted from a later group.
         if (!before.equals(table.all())) {
-            copyToEach();
+            syncEachGroupOnce();
         }
     }
 
     /**
      * Copies the topics to every other group. It continues after a failure, and throws the first failure at the end.
      */
-    private void copyToEach() throws InterruptedException {
+    private void syncEachGroupOnce() throws InterruptedException {
         SynapException firstFailure = null;
-        for (int group : groups.others()) {
+        for (int group : topology.otherGroups()) {
             try {
-                copyTo(group);
+                syncGroup(group);
             } catch (SynapException e) {
                 firstFailure = firstFailure == null ? e : firstFailure;
             }
@@ -414,8 +414,8 @@ public final class SharedTopicCoordinator {
      *
      * @throws SynapException NO_LEADER, FEATURE_NOT_READY
      */
-    private void copyTo(int group) throws InterruptedException {
-        if (groups.leader(group) == null) {
+    private void syncGroup(int group) throws InterruptedException {
+        if (topology.leader(group) == null) {
             throw new SynapException(ErrorCode.NO_LEADER, "group " + group + " of the cluster has no leader");
         }
         // The memory_bytes setting requires a newer release in the receiving group.
@@ -423,7 +423,7 @@ public final class SharedTopicCoordinator {
                 table.all().values().stream().anyMatch(topic -> topic.settings().memoryBytes() != null)
                         ? FeatureLevel.HISTORY
                         : FeatureLevel.SHARED_TOPICS;
-        if (!groups.allows(group, level)) {
+        if (!topology.supportsLevel(group, level)) {
             throw new SynapException(
                     ErrorCode.FEATURE_NOT_READY,
                     "group " + group + " does not have feature level " + level + "; upgrade it");
@@ -434,7 +434,7 @@ public final class SharedTopicCoordinator {
         }
         confirmedCopiesByGroup.remove(group);
         try {
-            Copies current = confirmedCopies != null ? confirmedCopies : listAndAdopt(group);
+            Copies current = confirmedCopies != null ? confirmedCopies : fetchAndReconcileCopies(group);
             // Skip the update if shared topics were never used, because it would raise the group's feature level (its
             // data format version).
             boolean isUnused = !store.isUsed() && current.topics().isEmpty();
@@ -449,7 +449,7 @@ public final class SharedTopicCoordinator {
      * Reads a group's copies and reconciles them after a restore. Group 1 adopts the active topics that only the other
      * group knows, and marks topics for deletion if either group has their tombstone.
      */
-    private Copies listAndAdopt(int group) throws IOException, InterruptedException {
+    private Copies fetchAndReconcileCopies(int group) throws IOException, InterruptedException {
         long version = store.version();
         DataInputStream response = rpcClient.call(group, SharedTopicCopyStore.LIST_RPC, Body.NONE);
         Copies current = Copies.read(response);
@@ -466,7 +466,7 @@ public final class SharedTopicCoordinator {
                 adopted.put(copy.name(), tombstones.contains(copy.tombstone()) ? copy.deleting() : copy);
             }
         }
-        for (List<SharedTopic> page : pages(List.copyOf(adopted.values()))) {
+        for (List<SharedTopic> page : splitIntoPages(List.copyOf(adopted.values()))) {
             needsRepair.set(true);
             version = store.update(version, page, List.of());
             LOG.warn("group 1 adopts or deletes {} topics, because it or group {} was restored", page.size(), group);
@@ -495,7 +495,7 @@ public final class SharedTopicCoordinator {
                         !Objects.equals(desired.get(name), current.topics().get(name)))
                 .toList();
         long version = current.version();
-        for (List<Bytes> page : changed.isEmpty() ? List.of(changed) : pages(changed)) {
+        for (List<Bytes> page : changed.isEmpty() ? List.of(changed) : splitIntoPages(changed)) {
             long expected = version;
             List<SharedTopic> written = page.stream()
                     .filter(desired::containsKey)
@@ -514,7 +514,7 @@ public final class SharedTopicCoordinator {
         return new Copies(version, desired);
     }
 
-    private static <T> List<List<T>> pages(List<T> all) {
+    private static <T> List<List<T>> splitIntoPages(List<T> all) {
         return all.stream().gather(Gatherers.windowFixed(PAGE_TOPICS)).toList();
     }
 }

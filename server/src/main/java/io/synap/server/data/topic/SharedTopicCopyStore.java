@@ -72,7 +72,7 @@ final class SharedTopicCopyStore {
     }
 
     void registerRpcHandlers() {
-        rpcClient.on(LIST_RPC, request -> {
+        rpcClient.registerHandler(LIST_RPC, request -> {
             Copies copies = copies();
             byte[] tombstones = encodedTombstones();
             rpcClient.awaitCommitted();
@@ -82,7 +82,7 @@ final class SharedTopicCopyStore {
                 out.write(tombstones);
             };
         });
-        rpcClient.on(UPDATE_RPC, request -> {
+        rpcClient.registerHandler(UPDATE_RPC, request -> {
             long version = update(request.readLong(), readTopics(request), ShardGroupRpcCodec.readNames(request));
             return out -> out.writeLong(version);
         });
@@ -171,9 +171,9 @@ final class SharedTopicCopyStore {
                     SystemRecordOperation.ANY_VERSION));
         }
         removed.forEach(topic -> batch.add(removal(topic)));
-        ShardAccessor accessor = access == null ? node.newAccess() : access;
+        ShardAccessor accessor = access == null ? node.newAccessor() : access;
         access = accessor;
-        accessor.tick();
+        accessor.refreshClockAndBudget();
         try {
             for (int i = 0; i < batch.count(); i++) {
                 accessor.awaitLogSpace(EncodedOperation.length(batch.operation(i)) + (long) OVERHEAD_BYTES);

@@ -102,14 +102,14 @@ public final class TopicDescriptors {
             GENERATION,
             SESSION_TIMEOUT_MS,
             SharedGroupDescriptors.PARTITIONS,
-            optional(SharedGroupDescriptors.MEMBER_EPOCH, SharedGroupDescriptors.REVOKED));
+            optional(SharedGroupDescriptors.MEMBER_EPOCH, SharedGroupDescriptors.REVOKED_PARTITIONS));
     private static final Field COMMITTED_OFFSETS = array("offsets", PARTITION_PROGRESS, "The offsets.");
     private static final FieldSchema GROUP_SUMMARY =
             type("GroupSummary", GROUP_ID, optional(TOPIC, ROOM), STRATEGY, GENERATION, MEMBER_COUNT, PARTITION_COUNT);
 
     // These routes have handlers of their own.
     public static final CommandRoute PUBLISH_ROUTE =
-            post("/api/v1/topics/{topic}/events").status(201);
+            post("/api/v1/topics/{topic}/events").withStatus(201);
 
     public static final CommandRoute CONSUME_ROUTE =
             get("/api/v1/topics/{topic}/partitions/{partition}/events").superseded();
@@ -122,24 +122,25 @@ public final class TopicDescriptors {
                     CommonCommandFields.WAIT_MS))
             .returns(array("data", TOPIC_EVENT, "The events."), StreamDescriptors.EVENT_PAGE_METADATA);
 
-    public static final CommandRoute TOPICS_ROUTE = get("/api/v1/topics")
-            .about("Lists topics with their number of partitions.")
+    public static final CommandRoute LIST_TOPICS_ROUTE = get("/api/v1/topics")
+            .withSummary("Lists topics with their number of partitions.")
             .query(CommonCommandFields.PAGING)
             .returns(pageOf(TOPIC_SUMMARY, "The topics."));
 
-    public static final CommandRoute GROUPS_ROUTE = get("/api/v1/consumer-groups")
-            .about("Lists exclusive groups with their statistics.")
+    public static final CommandRoute LIST_GROUPS_ROUTE = get("/api/v1/consumer-groups")
+            .withSummary("Lists exclusive groups with their statistics.")
             .query(CommonCommandFields.PAGING)
             .returns(pageOf(GROUP_SUMMARY, "The groups."));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.TOPIC);
-    private static final CommandGroup ON_TOPIC = ALL.of(ResourceKind.TOPIC, TOPIC);
-    private static final CommandGroup GROUPS = ALL.in(CommandFamily.GROUP);
-    private static final CommandGroup ON_GROUP =
-            GROUPS.of(ResourceKind.GROUP, GROUP_ID).withDefaults(command -> command.pathVariables(ROOM));
+    private static final CommandGroup TOPIC_COMMANDS = ALL.onResource(ResourceKind.TOPIC, TOPIC);
+    private static final CommandGroup GROUP_FAMILY_COMMANDS = ALL.withFamily(CommandFamily.GROUP);
+    private static final CommandGroup SINGLE_GROUP_COMMANDS = GROUP_FAMILY_COMMANDS
+            .onResource(ResourceKind.GROUP, GROUP_ID)
+            .withDefaults(command -> command.pathVariables(ROOM));
 
-    public static final CommandSpec TOPIC_CREATE = ON_TOPIC.configure(
-                    "topic.create", "Creates a topic with its partitions.")
+    public static final CommandSpec TOPIC_CREATE = TOPIC_COMMANDS
+            .configure("topic.create", "Creates a topic with its partitions.")
             .takes(optional(
                     NUM_PARTITIONS,
                     REPLICATION_FACTOR,
@@ -148,10 +149,10 @@ public final class TopicDescriptors {
                     RETENTION_POLICY,
                     integer("segment_bytes", "Accepted for the hivellm/synap-compatible API; it has no effect.")))
             .returns(SUCCESS, TOPIC, NUM_PARTITIONS, REPLICATION_FACTOR)
-            .at(post("/api/v1/topics/{topic}").status(201))
-            .at(post("/topics/{topic}").compatible());
-    public static final CommandSpec TOPIC_PUBLISH = ON_TOPIC.write(
-                    "topic.publish", "Appends an event, or several atomically, to a topic.")
+            .route(post("/api/v1/topics/{topic}").withStatus(201))
+            .route(post("/topics/{topic}").compatible());
+    public static final CommandSpec TOPIC_PUBLISH = TOPIC_COMMANDS
+            .write("topic.publish", "Appends an event, or several atomically, to a topic.")
             .takes(
                     optional(StreamDescriptors.EVENT_TYPE),
                     StreamDescriptors.NEW_EVENT,
@@ -159,10 +160,10 @@ public final class TopicDescriptors {
                             PARTITION_ID,
                             array("events", NEW_TOPIC_EVENT, "Several events, instead of the other fields.")))
             .returns(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
-            .at(PUBLISH_ROUTE)
-            .at(post("/topics/{topic}/publish").compatible());
-    public static final CommandSpec TOPIC_CONSUME = ON_TOPIC.read(
-                    "topic.consume", "Returns the events of a partition, with optional long polling.")
+            .route(PUBLISH_ROUTE)
+            .route(post("/topics/{topic}/publish").compatible());
+    public static final CommandSpec TOPIC_CONSUME = TOPIC_COMMANDS
+            .read("topic.consume", "Returns the events of a partition, with optional long polling.")
             .takes(
                     PARTITION_ID,
                     optional(StreamDescriptors.FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
@@ -173,57 +174,60 @@ public final class TopicDescriptors {
                     NEXT_OFFSET,
                     CommonCommandFields.COUNT)
             .with(CommandTrait.WAITS)
-            .at(RECORDS_ROUTE)
-            .at(CONSUME_ROUTE)
-            .at(post("/topics/{topic}/partitions/{partition}/consume").compatible());
-    public static final CommandSpec TOPIC_SUBSCRIBE = ON_TOPIC.read(
-                    "topic.subscribe", "Subscribes to the events of a partition.")
+            .route(RECORDS_ROUTE)
+            .route(CONSUME_ROUTE)
+            .route(post("/topics/{topic}/partitions/{partition}/consume").compatible());
+    public static final CommandSpec TOPIC_SUBSCRIBE = TOPIC_COMMANDS
+            .read("topic.subscribe", "Subscribes to the events of a partition.")
             .with(CommandTrait.ON_MEMBER);
-    public static final CommandSpec TOPIC_UNSUBSCRIBE = ON_TOPIC.read(
-                    "topic.unsubscribe", "Ends a subscription to a partition.")
+    public static final CommandSpec TOPIC_UNSUBSCRIBE = TOPIC_COMMANDS
+            .read("topic.unsubscribe", "Ends a subscription to a partition.")
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
-    public static final CommandSpec TOPIC_STATS = ON_TOPIC.read(
-                    "topic.stats", "Returns the settings and the statistics of a topic.")
+    public static final CommandSpec TOPIC_STATS = TOPIC_COMMANDS
+            .read("topic.stats", "Returns the settings and the statistics of a topic.")
             .returns(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))
-            .at(get("/api/v1/topics/{topic}"))
-            .at(get("/topics/{topic}/stats").compatible());
+            .route(get("/api/v1/topics/{topic}"))
+            .route(get("/topics/{topic}/stats").compatible());
     public static final CommandSpec TOPIC_LIST = ALL.read("topic.list", "Lists topics.")
             .takes(optional(CommonCommandFields.CURSOR))
             .returns(
                     array("topics", STRING, "The names of the topics."),
                     CommonCommandFields.COUNT,
                     CommonCommandFields.NEXT_CURSOR)
-            .at(TOPICS_ROUTE)
-            .at(get("/topics").compatible());
-    public static final CommandSpec TOPIC_DELETE = ON_TOPIC.configure(
-                    "topic.delete", "Removes a topic with its events and its groups.")
+            .route(LIST_TOPICS_ROUTE)
+            .route(get("/topics").compatible());
+    public static final CommandSpec TOPIC_DELETE = TOPIC_COMMANDS
+            .configure("topic.delete", "Removes a topic with its events and its groups.")
             .returns(SUCCESS, StreamDescriptors.DELETED_NAME)
-            .at(delete("/api/v1/topics/{topic}").status(204))
-            .at(delete("/topics/{topic}").compatible());
-    public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
-                    "group.create", "Creates a group that reads a topic or a room.")
+            .route(delete("/api/v1/topics/{topic}").withStatus(204))
+            .route(delete("/topics/{topic}").compatible());
+    public static final CommandSpec GROUP_CREATE = SINGLE_GROUP_COMMANDS
+            .configure("group.create", "Creates a group that reads a topic or a room.")
             .takes(optional(TOPIC, ROOM, PARTITION_COUNT, STRATEGY), SESSION_TIMEOUT)
             .returns(SUCCESS, GROUP_ID, optional(TOPIC, ROOM), PARTITION_COUNT, STRATEGY, SESSION_TIMEOUT_MS)
-            .at(post("/api/v1/consumer-groups/{group}").status(201))
-            .at(post("/consumer-groups/{group}").compatible());
-    public static final CommandSpec GROUP_JOIN = ON_GROUP.write("group.join", "Joins a group as a member.")
+            .route(post("/api/v1/consumer-groups/{group}").withStatus(201))
+            .route(post("/consumer-groups/{group}").compatible());
+    public static final CommandSpec GROUP_JOIN = SINGLE_GROUP_COMMANDS
+            .write("group.join", "Joins a group as a member.")
             .needs(Permission.READ)
             .takes(optional(MEMBER_ID, GENERATION), SESSION_TIMEOUT)
             .returns(ASSIGNMENT)
-            .retried(RetrySafety.FREELY)
-            .at(post("/api/v1/consumer-groups/{group}/members").status(201))
-            .at(post("/api/v1/streams/{room}/groups/{group}/members").status(201))
-            .at(post("/consumer-groups/{group}/join").compatible());
-    public static final CommandSpec GROUP_LEAVE = ON_GROUP.write("group.leave", "Leaves a group.")
+            .withRetrySafety(RetrySafety.FREELY)
+            .route(post("/api/v1/consumer-groups/{group}/members").withStatus(201))
+            .route(post("/api/v1/streams/{room}/groups/{group}/members").withStatus(201))
+            .route(post("/consumer-groups/{group}/join").compatible());
+    public static final CommandSpec GROUP_LEAVE = SINGLE_GROUP_COMMANDS
+            .write("group.leave", "Leaves a group.")
             .needs(Permission.READ)
             .takes(MEMBER_ID)
             .returns(SUCCESS, MEMBER_ID)
-            .at(delete("/api/v1/consumer-groups/{group}/members/{member}").status(204))
-            .at(delete("/api/v1/streams/{room}/groups/{group}/members/{member}").status(204))
-            .at(delete("/consumer-groups/{group}/members/{member}/leave").compatible());
-    public static final CommandSpec GROUP_HEARTBEAT = ON_GROUP.write(
-                    "group.heartbeat", "Keeps a member's session alive.")
+            .route(delete("/api/v1/consumer-groups/{group}/members/{member}").withStatus(204))
+            .route(delete("/api/v1/streams/{room}/groups/{group}/members/{member}")
+                    .withStatus(204))
+            .route(delete("/consumer-groups/{group}/members/{member}/leave").compatible());
+    public static final CommandSpec GROUP_HEARTBEAT = SINGLE_GROUP_COMMANDS
+            .write("group.heartbeat", "Keeps a member's session alive.")
             .needs(Permission.READ)
             .takes(MEMBER_ID, optional(GENERATION))
             .returns(
@@ -232,64 +236,67 @@ public final class TopicDescriptors {
                     optional(flag(
                             "rebalanced",
                             "Whether the member's generation is stale. Then it must get its" + " assignment again.")))
-            .retried(RetrySafety.FREELY)
-            .at(post("/api/v1/consumer-groups/{group}/members/{member}/heartbeat"))
-            .at(post("/api/v1/streams/{room}/groups/{group}/members/{member}/heartbeat"))
-            .at(post("/consumer-groups/{group}/members/{member}/heartbeat").compatible());
-    public static final CommandSpec GROUP_ASSIGNMENT = ON_GROUP.read(
-                    "group.assignment", "Returns the partitions of a member.")
+            .withRetrySafety(RetrySafety.FREELY)
+            .route(post("/api/v1/consumer-groups/{group}/members/{member}/heartbeat"))
+            .route(post("/api/v1/streams/{room}/groups/{group}/members/{member}/heartbeat"))
+            .route(post("/consumer-groups/{group}/members/{member}/heartbeat").compatible());
+    public static final CommandSpec GROUP_ASSIGNMENT = SINGLE_GROUP_COMMANDS
+            .read("group.assignment", "Returns the partitions of a member.")
             .takes(MEMBER_ID)
             .returns(ASSIGNMENT)
-            .at(get("/api/v1/consumer-groups/{group}/members/{member}"))
-            .at(get("/api/v1/streams/{room}/groups/{group}/members/{member}"))
-            .at(get("/consumer-groups/{group}/members/{member}/assignment").compatible());
-    public static final CommandSpec GROUP_COMMIT = ON_GROUP.write("group.commit", "Commits offsets.")
+            .route(get("/api/v1/consumer-groups/{group}/members/{member}"))
+            .route(get("/api/v1/streams/{room}/groups/{group}/members/{member}"))
+            .route(get("/consumer-groups/{group}/members/{member}/assignment").compatible());
+    public static final CommandSpec GROUP_COMMIT = SINGLE_GROUP_COMMANDS
+            .write("group.commit", "Commits offsets.")
             .needs(Permission.READ)
             .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, MEMBER_ID, GENERATION))
             .returns(SUCCESS, optional(PARTITION_OFFSET, COMMITTED_OFFSETS), GENERATION)
-            .retried(RetrySafety.IN_SESSION)
-            .at(post("/api/v1/consumer-groups/{group}/offsets/commit"))
-            .at(post("/api/v1/streams/{room}/groups/{group}/offsets/commit"))
-            .at(post("/consumer-groups/{group}/offsets/commit").compatible());
-    public static final CommandSpec GROUP_OFFSET = ON_GROUP.read(
-                    "group.offset", "Returns the committed offset of a partition.")
+            .withRetrySafety(RetrySafety.IN_SESSION)
+            .route(post("/api/v1/consumer-groups/{group}/offsets/commit"))
+            .route(post("/api/v1/streams/{room}/groups/{group}/offsets/commit"))
+            .route(post("/consumer-groups/{group}/offsets/commit").compatible());
+    public static final CommandSpec GROUP_OFFSET = SINGLE_GROUP_COMMANDS
+            .read("group.offset", "Returns the committed offset of a partition.")
             .takes(PARTITION_ID)
             .returns(GROUP_ID, PARTITION_ID, COMMITTED_OFFSET, FIRST_OFFSET, END_OFFSET, PARTITION_LAG)
-            .at(get("/api/v1/consumer-groups/{group}/offsets/{partition}"))
-            .at(get("/consumer-groups/{group}/offsets/{partition}").compatible());
-    public static final CommandSpec GROUP_OFFSETS = ON_GROUP.read(
-                    "group.offsets", "Returns the committed offsets of all partitions.")
+            .route(get("/api/v1/consumer-groups/{group}/offsets/{partition}"))
+            .route(get("/consumer-groups/{group}/offsets/{partition}").compatible());
+    public static final CommandSpec GROUP_OFFSETS = SINGLE_GROUP_COMMANDS
+            .read("group.offsets", "Returns the committed offsets of all partitions.")
             .returns(GROUP_ID, GENERATION, COMMITTED_OFFSETS)
-            .countedAs("offset")
-            .at(get("/api/v1/consumer-groups/{group}/offsets"))
-            .at(get("/api/v1/streams/{room}/groups/{group}/offsets"));
-    public static final CommandSpec GROUP_RESET = ON_GROUP.configure("group.reset", "Sets the offsets of a group.")
+            .withMetricLabel("offset")
+            .route(get("/api/v1/consumer-groups/{group}/offsets"))
+            .route(get("/api/v1/streams/{room}/groups/{group}/offsets"));
+    public static final CommandSpec GROUP_RESET = SINGLE_GROUP_COMMANDS
+            .configure("group.reset", "Sets the offsets of a group.")
             .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, RESET_TO))
             .returns(SUCCESS, GROUP_ID, GENERATION, COMMITTED_OFFSETS)
-            .at(post("/api/v1/consumer-groups/{group}/offsets/reset"))
-            .at(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"));
-    public static final CommandSpec GROUP_STATS = ON_GROUP.read(
-                    "group.stats", "Returns the members, the offsets and the lag of a group.")
+            .route(post("/api/v1/consumer-groups/{group}/offsets/reset"))
+            .route(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"));
+    public static final CommandSpec GROUP_STATS = SINGLE_GROUP_COMMANDS
+            .read("group.stats", "Returns the members, the offsets and the lag of a group.")
             .returns(
                     GROUP_ID,
                     optional(TOPIC, ROOM),
                     string("state", "The group state: Empty if it has no members, otherwise Stable."),
                     SharedGroupDescriptors.EXCLUSIVE_GROUP,
                     SharedGroupDescriptors.LAG)
-            .at(get("/api/v1/consumer-groups/{group}"))
-            .at(get("/consumer-groups/{group}/stats").compatible());
-    public static final CommandSpec GROUP_LIST = GROUPS.read("group.list", "Lists groups.")
+            .route(get("/api/v1/consumer-groups/{group}"))
+            .route(get("/consumer-groups/{group}/stats").compatible());
+    public static final CommandSpec GROUP_LIST = GROUP_FAMILY_COMMANDS
+            .read("group.list", "Lists groups.")
             .takes(optional(CommonCommandFields.CURSOR))
             .returns(
                     array("groups", STRING, "The names of the groups."),
                     CommonCommandFields.COUNT,
                     CommonCommandFields.NEXT_CURSOR)
-            .at(GROUPS_ROUTE)
-            .at(get("/consumer-groups").compatible());
-    public static final CommandSpec GROUP_DELETE = ON_GROUP.configure(
-                    "group.delete", "Removes a group with its offsets.")
+            .route(LIST_GROUPS_ROUTE)
+            .route(get("/consumer-groups").compatible());
+    public static final CommandSpec GROUP_DELETE = SINGLE_GROUP_COMMANDS
+            .configure("group.delete", "Removes a group with its offsets.")
             .returns(SUCCESS, StreamDescriptors.DELETED_NAME)
-            .at(delete("/api/v1/consumer-groups/{group}").status(204));
+            .route(delete("/api/v1/consumer-groups/{group}").withStatus(204));
 
     private TopicDescriptors() {}
 }

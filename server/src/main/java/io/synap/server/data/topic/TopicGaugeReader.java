@@ -41,7 +41,7 @@ final class TopicGaugeReader implements TopicGaugeSource {
 
     /** Creates a service for one scrape, because the scraping thread has no shard accessor of its own. */
     private TopicService newTopicService() {
-        return new TopicService(node.newAccessForMetrics(), TopicLimits.DEFAULTS);
+        return new TopicService(node.newMetricsAccessor(), TopicLimits.DEFAULTS);
     }
 
     private interface NamePager {
@@ -62,21 +62,21 @@ final class TopicGaugeReader implements TopicGaugeSource {
         Map<Bytes, Optional<PartitionStats>> scrapeStats = new HashMap<>();
         ExclusiveGroupService groups = newTopicService()
                 .withRemoteStats(rooms -> fetchRemoteStats(rooms, deadline, scrapeStats))
-                .groups();
+                .consumerGroups();
         Map<Bytes, List<@Nullable PartitionStats>> partitionsByTopic = new HashMap<>();
         forEachName(after -> groups.names(after, PAGE_SIZE), name -> {
             ExclusiveGroupState group = groups.find(name);
             if (group != null) {
                 action.accept(new Group(
-                        BinaryNameEscaper.of(name),
-                        BinaryNameEscaper.of(group.sourceName()),
+                        BinaryNameEscaper.escape(name),
+                        BinaryNameEscaper.escape(group.sourceName()),
                         group.members().size(),
                         lag(
                                 group,
                                 group.source() == Source.TOPIC
                                         ? partitionsByTopic.computeIfAbsent(
-                                                group.sourceName(), _ -> groups.allPartitions(group))
-                                        : groups.allPartitions(group)),
+                                                group.sourceName(), _ -> groups.findAllPartitionStats(group))
+                                        : groups.findAllPartitionStats(group)),
                         group.committed()));
             }
         });
@@ -153,12 +153,12 @@ final class TopicGaugeReader implements TopicGaugeSource {
         if (topic == null) {
             return;
         }
-        List<@Nullable PartitionStats> partitions = topicService.partitions(topic);
+        List<@Nullable PartitionStats> partitions = topicService.allPartitionStats(topic);
         for (int partition = 0; partition < partitions.size(); partition++) {
             PartitionStats state = partitions.get(partition);
             if (state != null) {
                 action.accept(new Partition(
-                        BinaryNameEscaper.of(name), partition, state.events(), state.bytes(), state.nextOffset()));
+                        BinaryNameEscaper.escape(name), partition, state.events(), state.bytes(), state.nextOffset()));
             }
         }
     }

@@ -56,14 +56,14 @@ final class TopicPartExecutor {
     }
 
     static void registerRpcHandlers(ShardGroupRpcClient rpcClient, TopicLimits limits, SharedTopicCopyStore copies) {
-        rpcClient.onShards(FIND_RPC, (access, shardMask, in, out) -> {
+        rpcClient.registerShardHandler(FIND_RPC, (access, shardMask, in, out) -> {
             out.writeBoolean(new TopicShardLookup(access).topic(Bytes.of(in.readAllBytes())) != null);
         });
-        rpcClient.onShards(
+        rpcClient.registerShardHandler(
                 CHECK_RPC,
                 (access, shardMask, in, out) ->
                         new TopicPartExecutor(access, limits, shardMask).check(SharedTopic.read(in)));
-        rpcClient.onShards(
+        rpcClient.registerShardHandler(
                 EXECUTE_RPC,
                 (access, shardMask, in, out) ->
                         new TopicPartExecutor(access, limits, shardMask).handleExecute(in, out, copies.tombstones()));
@@ -132,13 +132,13 @@ final class TopicPartExecutor {
         Set<Bytes> rooms = localPartitionRooms(topic);
         for (Bytes room : rooms) {
             if (lookup.roomStats(room) != null) {
-                throw TopicService.roomExists(room);
+                throw TopicService.roomExistsError(room);
             }
             batch.add(new StreamOperation.Configure(room, Mode.CREATE, topic.settings()));
         }
         RetainedHeapLimit.check();
         topics.ensureRoomCapacity(rooms.size());
-        access.ensureServing();
+        access.requireCanLogWrite();
         access.batches().admit(batch);
     }
 
@@ -205,7 +205,7 @@ final class TopicPartExecutor {
      */
     private void applyChange(SharedTopic topic, int count, Runnable operations) throws InterruptedException {
         access.awaitLogSpace(TopicService.bytesMax(count));
-        access.ensureServing();
+        access.requireCanLogWrite();
         access.begin(shardMask);
         try {
             ensureCurrent(topic);
@@ -228,7 +228,7 @@ final class TopicPartExecutor {
     }
 
     private Set<Bytes> localPartitionRooms(SharedTopic topic) {
-        Set<Bytes> rooms = new LinkedHashSet<>(TopicService.rooms(topic.name(), topic.partitions()));
+        Set<Bytes> rooms = new LinkedHashSet<>(TopicService.partitionRooms(topic.name(), topic.partitions()));
         rooms.removeIf(room -> !isInShards(room));
         return rooms;
     }

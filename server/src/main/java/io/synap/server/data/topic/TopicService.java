@@ -70,12 +70,12 @@ public final class TopicService {
      * Enables fetching partition statistics from other shard groups. Without this call, such reads fail with
      * CROSS_SLOT.
      */
-    public TopicService acrossGroups(SharedTopicClient client) {
+    public TopicService withSharedTopicClient(SharedTopicClient client) {
         shards.readRemoteWith(client::stats);
         return this;
     }
 
-    /** Like {@link #acrossGroups}, for a thread that does not run a command handler. */
+    /** Like {@link #withSharedTopicClient}, for a thread that does not run a command handler. */
     TopicService withRemoteStats(Function<List<Bytes>, RemotePartitionStats> reader) {
         shards.readRemoteWith(reader);
         return this;
@@ -89,7 +89,7 @@ public final class TopicService {
         return limits;
     }
 
-    public ExclusiveGroupService groups() {
+    public ExclusiveGroupService consumerGroups() {
         return groups;
     }
 
@@ -110,21 +110,21 @@ public final class TopicService {
      *     INVALID_ARGUMENT, OUT_OF_MEMORY
      */
     public void createTopic(Bytes topic, int partitions, Settings settings) {
-        checkTopic(topic, partitions);
+        validateNameAndPartitionCount(topic, partitions);
         if (shards.topic(topic) == null) {
             RetainedHeapLimit.check();
             ensureRoomCapacity(partitions);
         }
-        access.ensureServing();
+        access.requireCanLogWrite();
         batch.clear();
         batch.add(new TopicOperation.CreateTopic(topic, partitions));
         long shardMask = shards.shardBit(topic);
         for (int partition = 0; partition < partitions; partition++) {
-            Bytes room = room(topic, partition);
+            Bytes room = partitionRoom(topic, partition);
             batch.add(new StreamOperation.Configure(room, Mode.CREATE, settings));
             shardMask |= shards.shardBit(room);
         }
-        access.ensureServed(shardMask);
+        access.requireShardsServed(shardMask);
         access.batches().admit(batch);
         access.begin(shardMask);
         try {
@@ -132,9 +132,9 @@ public final class TopicService {
                 throw new SynapException(ErrorCode.TOPIC_EXISTS);
             }
             for (int partition = 0; partition < partitions; partition++) {
-                Bytes room = room(topic, partition);
+                Bytes room = partitionRoom(topic, partition);
                 if (shards.lockedRoom(room) != null) {
-                    throw roomExists(room);
+                    throw roomExistsError(room);
                 }
             }
             ensureNotSharedAndDropStaleCopy(topic);
@@ -149,7 +149,7 @@ public final class TopicService {
      *
      * @throws SynapException INVALID_ARGUMENT if no topic can have this name or this number of partitions
      */
-    public void checkTopic(Bytes topic, int partitions) {
+    public void validateNameAndPartitionCount(Bytes topic, int partitions) {
         TopicShardLookup.checkName(topic, "a topic's name");
         if (partitions < 1 || partitions > limits.partitionsMax()) {
             throw TopicShardLookup.invalid(
@@ -165,7 +165,7 @@ public final class TopicService {
         }
     }
 
-    static SynapException roomExists(Bytes room) {
+    static SynapException roomExistsError(Bytes room) {
         return new SynapException(ErrorCode.ROOM_EXISTS, "the room '" + room + "' exists");
     }
 
@@ -188,7 +188,7 @@ public final class TopicService {
      * @throws SynapException TOPIC_NOT_FOUND
      */
     public void deleteTopic(Bytes topic) {
-        if (!delete(Source.TOPIC, topic)) {
+        if (!deleteWithConsumerGroups(Source.TOPIC, topic)) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
         }
     }
@@ -202,8 +202,8 @@ public final class TopicService {
      *     can have groups in other shard groups
      */
     public boolean deleteRoom(Bytes room) {
-        access.ensureWritable(room);
-        return delete(Source.ROOM, room);
+        access.requireUnreservedRoom(room);
+        return deleteWithConsumerGroups(Source.ROOM, room);
     }
 
     /**
@@ -211,11 +211,11 @@ public final class TopicService {
      * not of its source. The method therefore collects the groups shard by shard, then locks all shards, and retries if
      * the groups have changed.
      */
-    private boolean delete(Source kind, Bytes source) {
-        access.ensureServing();
-        access.ensureServed(shards.shardBit(source));
+    private boolean deleteWithConsumerGroups(Source kind, Bytes source) {
+        access.requireCanLogWrite();
+        access.requireShardsServed(shards.shardBit(source));
         for (int attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt++) {
-            Set<Bytes> rooms = kind == Source.ROOM ? Set.of(source) : roomSet(topic(source));
+            Set<Bytes> rooms = kind == Source.ROOM ? Set.of(source) : partitionRoomSet(requireTopic(source));
             List<Bytes> groups = consumerGroupsOf(kind, source, rooms);
             batch.clear();
             if (kind == Source.TOPIC) {
@@ -269,7 +269,7 @@ public final class TopicService {
                 return DeleteResult.CHANGED;
             }
             if (kind == Source.ROOM) {
-                addResets(source, shardMask);
+                addOffsetResets(source, shardMask);
             }
             access.batches().applyLocked(batch);
             return DeleteResult.DONE;
@@ -282,7 +282,7 @@ public final class TopicService {
      * Adds operations that reset this partition's committed offset in the topic's consumer groups in the locked shards.
      * A reset also rejects later commits of offsets that members read before it.
      */
-    private void addResets(Bytes room, long shardMask) {
+    private void addOffsetResets(Bytes room, long shardMask) {
         int partition = TopicPartitioner.partitionOfRoom(room.toArray());
         if (partition < 0) {
             return;
@@ -298,7 +298,7 @@ public final class TopicService {
         for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
             for (Bytes name : access.shard(Long.numberOfTrailingZeros(remaining))
                     .topics()
-                    .groupsOf(Source.TOPIC, Set.of(topic))) {
+                    .groupsConsuming(Source.TOPIC, Set.of(topic))) {
                 ExclusiveGroupState group = shards.lockedGroup(name);
                 // A group needs the reset if it has committed progress, or has members that could still commit.
                 if (group != null
@@ -311,13 +311,13 @@ public final class TopicService {
         }
     }
 
-    private static Set<Bytes> roomSet(TopicState topic) {
-        return new LinkedHashSet<>(rooms(topic.name(), topic.partitions()));
+    private static Set<Bytes> partitionRoomSet(TopicState topic) {
+        return new LinkedHashSet<>(partitionRooms(topic.name(), topic.partitions()));
     }
 
-    static List<Bytes> rooms(Bytes topic, int partitions) {
+    static List<Bytes> partitionRooms(Bytes topic, int partitions) {
         return IntStream.range(0, partitions)
-                .mapToObj(partition -> room(topic, partition))
+                .mapToObj(partition -> partitionRoom(topic, partition))
                 .toList();
     }
 
@@ -325,7 +325,7 @@ public final class TopicService {
     List<Bytes> consumerGroupsOf(Source kind, Bytes source, Set<Bytes> rooms) {
         List<Bytes> groups = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            Shard shard = access.openAt(index);
+            Shard shard = access.openShardOrPlaceholder(index);
             try {
                 addConsumerGroups(shard, kind, source, rooms, groups);
             } finally {
@@ -347,9 +347,9 @@ public final class TopicService {
     private static void addConsumerGroups(
             Shard shard, Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> target) {
         if (kind == Source.TOPIC) {
-            target.addAll(shard.topics().groupsOf(Source.TOPIC, Set.of(source)));
+            target.addAll(shard.topics().groupsConsuming(Source.TOPIC, Set.of(source)));
         }
-        target.addAll(shard.topics().groupsOf(Source.ROOM, rooms));
+        target.addAll(shard.topics().groupsConsuming(Source.ROOM, rooms));
     }
 
     /** The number of exclusive groups that read a room or its topic; for {@link #bytesMax}. */
@@ -365,8 +365,8 @@ public final class TopicService {
 
     /** The number of rooms and groups in a topic's deletion; for {@link #bytesMax}. */
     public int deletionOperationCount(Bytes topic) {
-        TopicState state = topic(topic);
-        Set<Bytes> rooms = roomSet(state);
+        TopicState state = requireTopic(topic);
+        Set<Bytes> rooms = partitionRoomSet(state);
         return rooms.size() + consumerGroupsOf(Source.TOPIC, topic, rooms).size();
     }
 
@@ -384,7 +384,7 @@ public final class TopicService {
      *
      * @throws SynapException TOPIC_NOT_FOUND
      */
-    public TopicState topic(Bytes topic) {
+    public TopicState requireTopic(Bytes topic) {
         TopicState state = findTopicByName(topic);
         if (state == null) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
@@ -407,8 +407,8 @@ public final class TopicService {
      *
      * @throws SynapException TOPIC_NOT_FOUND; PARTITION_NOT_FOUND, also when the partition's room was deleted
      */
-    public PartitionStats partition(Bytes topic, int partition) {
-        return partition(topic(topic), partition);
+    public PartitionStats partitionStats(Bytes topic, int partition) {
+        return partitionStats(requireTopic(topic), partition);
     }
 
     /**
@@ -416,11 +416,11 @@ public final class TopicService {
      *
      * @throws SynapException PARTITION_NOT_FOUND, also when the partition's room was deleted
      */
-    public PartitionStats partition(TopicState topic, int partition) {
+    public PartitionStats partitionStats(TopicState topic, int partition) {
         if (partition < 0 || partition >= topic.partitions()) {
             throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
         }
-        return shards.partition(room(topic.name(), partition));
+        return shards.partition(partitionRoom(topic.name(), partition));
     }
 
     /** Starts a batch of appends for {@link #publish}. */
@@ -432,17 +432,17 @@ public final class TopicService {
     /**
      * Adds a copy of an encoded append to the batch. A batch has at most one append per partition.
      *
-     * @param append the native address of the operation
+     * @param appendAddress the native address of the operation
      * @return the append's index in the result of {@link #publish}
      */
-    public int addAppend(Bytes room, long append) {
-        batch.add(append);
+    public int addAppend(Bytes room, long appendAddress) {
+        batch.add(appendAddress);
         batchRooms.add(room);
         return batchRooms.size() - 1;
     }
 
     /** Maximum size of the batch in the log. */
-    public long publishBytes() {
+    public long batchLogBytesMax() {
         return batch.bytes() + (long) OPERATION_BYTES_MAX * batch.count();
     }
 
@@ -454,7 +454,7 @@ public final class TopicService {
      *     EVENT_IDS_EXHAUSTED, CROSS_SLOT, OUT_OF_MEMORY
      */
     public long[] publish() {
-        access.ensureServing();
+        access.requireCanLogWrite();
         long shardMask = 0;
         for (Bytes room : batchRooms) {
             shardMask |= shards.shardBit(room);
@@ -465,7 +465,7 @@ public final class TopicService {
                     "a batch is atomic, and these events belong to partitions in different shard groups; send one"
                             + " batch for each key or partition");
         }
-        access.ensureServed(shardMask);
+        access.requireShardsServed(shardMask);
         access.batches().admit(batch);
         long[] offsets = new long[batchRooms.size()];
         access.begin(shardMask);
@@ -492,17 +492,17 @@ public final class TopicService {
      * Returns the statistics of all partitions, local or remote. An element is null if the partition's room was
      * deleted.
      */
-    public List<@Nullable PartitionStats> partitions(TopicState topic) {
-        return shards.rooms(rooms(topic.name(), topic.partitions()));
+    public List<@Nullable PartitionStats> allPartitionStats(TopicState topic) {
+        return shards.rooms(partitionRooms(topic.name(), topic.partitions()));
     }
 
     /** Returns the statistics of a local room; null if it does not exist. */
-    public @Nullable PartitionStats find(Bytes room) {
+    public @Nullable PartitionStats findLocalRoomStats(Bytes room) {
         return shards.roomStats(room);
     }
 
     /** The room of a topic's partition. */
-    public static Bytes room(Bytes topic, int partition) {
+    public static Bytes partitionRoom(Bytes topic, int partition) {
         return Bytes.of(TopicPartitioner.roomOf(topic.toArray(), partition));
     }
 }

@@ -163,7 +163,7 @@ final class TopicShardLookup {
     List<Bytes> names(ShardNameLister names, int limit) {
         List<Bytes> result = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            Shard shard = access.openAt(index);
+            Shard shard = access.openShardOrPlaceholder(index);
             try {
                 result.addAll(names.of(shard));
             } finally {
@@ -193,7 +193,7 @@ final class TopicShardLookup {
     /** Returns the key's shard, and leaves the key in the name buffer. */
     private Shard lockedShard(Bytes key) {
         int index = HashSlots.shardOf(loadName(key), name.length());
-        access.ensureServed(1L << index);
+        access.requireShardsServed(1L << index);
         return access.shard(index);
     }
 
@@ -221,7 +221,7 @@ final class TopicShardLookup {
     void ensureAccepts(Bytes room, long append) {
         Shard shard = lockedShard(room);
         // The time of a shard never goes back, and automatic ids depend on it.
-        ErrorCode rejection = shard.streams().rejection(append, Math.max(access.now(), shard.time()));
+        ErrorCode rejection = shard.streams().validateAppend(append, Math.max(access.now(), shard.time()));
         if (rejection != null) {
             throw new SynapException(rejection);
         }

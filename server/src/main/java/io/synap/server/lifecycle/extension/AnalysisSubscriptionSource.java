@@ -61,7 +61,7 @@ public final class AnalysisSubscriptionSource implements ExtensionSubscriptionSo
                 statusSink -> rooms.follow(AnalysisStatusEvent.ROOM, JsonObjectReader.of(start), statusSink));
         subscription.subscribe();
         if (id != null) {
-            subscription.sendFinalStatus(host.finalStatus(id));
+            subscription.sendFinalStatus(host.loadFinalStatus(id));
         }
         return subscription;
     }

@@ -65,7 +65,7 @@ public record ExtensionCaller(
 
     static void require(ClientIdentity identity, Permission permission, String project) {
         if (!hasProjectPermission(identity, permission, project)) {
-            throw EffectivePermissions.missingGrant(
+            throw EffectivePermissions.missingGrantError(
                     PermissionDomain.LOGS, permission, JsonObjectReader.shorten(project));
         }
     }
@@ -77,9 +77,9 @@ public record ExtensionCaller(
     }
 
     @Override
-    public void requireRoom(String room) {
+    public void requireRoomRead(String room) {
         if (!mayReadRoom(room)) {
-            throw EffectivePermissions.missingGrant(
+            throw EffectivePermissions.missingGrantError(
                     PermissionDomain.STREAM, Permission.READ, JsonObjectReader.shorten(room));
         }
     }
@@ -88,10 +88,10 @@ public record ExtensionCaller(
     public void requireTargetRoom(Permission permission, String room) {
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
         if (!identity.permissions().allows(PermissionDomain.STREAM, permission, name)) {
-            throw EffectivePermissions.missingGrant(
+            throw EffectivePermissions.missingGrantError(
                     PermissionDomain.STREAM, permission, JsonObjectReader.shorten(room));
         }
-        access.ensureWritable(Bytes.of(name));
+        access.requireUnreservedRoom(Bytes.of(name));
         if (OperationRequester.isResultRoom(name)) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "the rooms of users and requests belong to the server");
         }
@@ -125,7 +125,7 @@ public record ExtensionCaller(
     }
 
     @Override
-    public void completed(String type, boolean succeeded, Map<String, Object> data) {
+    public void publishCompletion(String type, boolean succeeded, Map<String, Object> data) {
         completionNotifier(reports).completed(recipient(), subject, type, succeeded, data);
     }
 

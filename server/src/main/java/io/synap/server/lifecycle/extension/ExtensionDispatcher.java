@@ -75,7 +75,7 @@ public final class ExtensionDispatcher {
         this.limits = limits;
         for (CommandSpec command : ExtensionRegistry.commands()) {
             // Subscriptions have their handlers on the event loop.
-            if (command.isNamed() && !SUBSCRIPTIONS.contains(command)) {
+            if (command.isCallableByName() && !SUBSCRIPTIONS.contains(command)) {
                 commands.add(command, call -> executeNamed(command, call));
             }
         }
@@ -109,7 +109,7 @@ public final class ExtensionDispatcher {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         for (String name : fields.names()) {
             if (schema.accepts(name)) {
-                JsonNode value = fields.any(name);
+                JsonNode value = fields.requireNode(name);
                 arguments.set(name, value.isBinary() ? arguments.textNode(fields.text(name)) : value);
             }
         }
@@ -153,7 +153,7 @@ public final class ExtensionDispatcher {
         host.ensureEnabled();
         ExtensionCaller caller = caller(command, call, arguments);
         // Throws unless this node serves the shard with the extensions' data. The argument is a bit mask of shards.
-        access.ensureServed(1L << ExtensionHost.SHARD);
+        access.requireShardsServed(1L << ExtensionHost.EXTENSION_SHARD);
         InputStream body = content.body().get();
         ExtensionHeapReservation heap = host.newHeapReservation();
         // Reserve heap for the body of a write. Push connections such as WebSockets are exempt, because they have flow
@@ -172,11 +172,11 @@ public final class ExtensionDispatcher {
             if (command.writes()) {
                 // The handler wrote through its own client. Count those writes as this call's, so that the reply meets
                 // its durability requirement.
-                access.adoptWrites(ExtensionHost.SHARD);
+                access.holdReplyForShardWrites(ExtensionHost.EXTENSION_SHARD);
             }
             respond.accept(result);
         });
-        if (command.waits() || command.has(RedisCommandFlag.NO_AUTH)) {
+        if (command.mayBlock() || command.has(RedisCommandFlag.NO_AUTH)) {
             call.onDisconnect(() -> caller.disconnected().set(true));
         }
     }
@@ -195,7 +195,7 @@ public final class ExtensionDispatcher {
      * called from any thread.
      */
     public boolean isStarving(CommandSpec command) {
-        return host.isStarving(command);
+        return host.hasStarvedProject(command);
     }
 
     /**
@@ -208,7 +208,7 @@ public final class ExtensionDispatcher {
             return handler.get();
         }
         // A long-running command queues only a no-op, and starts outside the sequencer when that has run.
-        return command.waits()
+        return command.mayBlock()
                 ? sequencer
                         .submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
                         .thenCompose(_ -> handler.get())

@@ -71,7 +71,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ExtensionHost implements AutoCloseable {
     /** The shard of all rooms of extensions. */
-    static final int SHARD = HashSlots.shardOf(ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8));
+    static final int EXTENSION_SHARD = HashSlots.shardOf(ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8));
 
     private static final Logger LOG = LoggerFactory.getLogger(ExtensionHost.class);
     private static final Duration HANDLER_STOP_TIMEOUT = Duration.ofSeconds(1);
@@ -135,7 +135,8 @@ public final class ExtensionHost implements AutoCloseable {
         this.tails = enabled ? new LiveTailService(() -> analysis().store()) : null;
         ApiMonitorSettings monitor = enabled ? dependencies.get(ApiMonitorSettings.class) : null;
         this.accessLogWriter = monitor != null && !monitor.paths().isEmpty()
-                ? new HttpAccessLogWriter(this, monitor, dependencies.get(RequestIngestCounters.class), node.clock())
+                ? new HttpAccessLogWriter(
+                        this, monitor, dependencies.get(RequestIngestCounters.class), node.wallClock())
                 : null;
         lifecycleExecutor.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
         lifecycleExecutor.allowCoreThreadTimeOut(true);
@@ -146,8 +147,8 @@ public final class ExtensionHost implements AutoCloseable {
     public void open(AuditLog auditLog) {
         audit = auditLog;
         if (enabled) {
-            node.onServingChange(SHARD, this::onRoleChange);
-            if (isWritable() && hasData()) {
+            node.onRoleOrPlacementChange(EXTENSION_SHARD, this::onRoleChange);
+            if (isWritable() && hasExtensionData()) {
                 onRoleChange();
             }
         }
@@ -157,8 +158,8 @@ public final class ExtensionHost implements AutoCloseable {
      * Starts the search index on a follower that has projects, so that the index is current when the member becomes the
      * leader. An event loop calls this periodically.
      */
-    public void standBy() {
-        if (enabled && !closed && !isStandby && node.role() == ReplicationRole.REPLICA && hasData()) {
+    public void enterStandbyIfFollower() {
+        if (enabled && !closed && !isStandby && node.role() == ReplicationRole.REPLICA && hasExtensionData()) {
             isStandby = true;
             onRoleChange();
         }
@@ -169,12 +170,12 @@ public final class ExtensionHost implements AutoCloseable {
         if (!isWritable()) {
             lostWriteAccess.set(true);
         }
-        lifecycleExecutor.execute(this::applyRole);
+        lifecycleExecutor.execute(this::reconcileWithRetry);
     }
 
-    private synchronized void applyRole() {
+    private synchronized void reconcileWithRetry() {
         try {
-            if (!closed && (runtime != null || isStandby || (isWritable() && hasData()))) {
+            if (!closed && (runtime != null || isStandby || (isWritable() && hasExtensionData()))) {
                 ExtensionRuntime current = reconcileRuntime();
                 if (isStandby) {
                     current.standBy();
@@ -183,7 +184,7 @@ public final class ExtensionHost implements AutoCloseable {
         } catch (RuntimeException e) {
             if (!closed) {
                 LOG.warn("log analysis could not start or stop; the next attempt is in a second", e);
-                var _ = lifecycleExecutor.schedule(this::applyRole, 1, TimeUnit.SECONDS);
+                var _ = lifecycleExecutor.schedule(this::reconcileWithRetry, 1, TimeUnit.SECONDS);
             }
         }
     }
@@ -191,18 +192,18 @@ public final class ExtensionHost implements AutoCloseable {
     /** Whether this node is the primary or leader, and serves the extensions' shard. */
     boolean isWritable() {
         return node.role() == ReplicationRole.PRIMARY
-                && node.engine().shard(SHARD).isServed();
+                && node.engine().shard(EXTENSION_SHARD).isServed();
     }
 
     /** Whether any room exists that shows that an extension is in use. */
-    private boolean hasData() {
+    private boolean hasExtensionData() {
         return ExtensionRegistry.namesWith(ExtensionStorageFlag.ACTIVATES).stream()
                 .anyMatch(this::hasRoom);
     }
 
     private boolean hasRoom(String room) {
         NativeByteString name = new NativeByteString().set(room);
-        Shard shard = node.engine().shard(SHARD);
+        Shard shard = node.engine().shard(EXTENSION_SHARD);
         shard.lockForInspection();
         try {
             return shard.streams().find(name.address(), name.length()) != null;
@@ -217,7 +218,7 @@ public final class ExtensionHost implements AutoCloseable {
      *
      * @throws SynapException SHUTTING_DOWN
      */
-    public ExtensionRuntime runtime() {
+    public ExtensionRuntime getOrStartRuntime() {
         ExtensionRuntime current = runtime;
         // Skip the lock if the runtime's state already matches the node's role.
         return current != null && started == isWritable() ? current : reconcileRuntime();
@@ -251,9 +252,9 @@ public final class ExtensionHost implements AutoCloseable {
         return current;
     }
 
-    /** Like {@link #runtime}, but returns the log analysis service. */
+    /** Like {@link #getOrStartRuntime}, but returns the log analysis service. */
     public LogAnalysisService analysis() {
-        return runtime().get(LogAnalysisService.class);
+        return getOrStartRuntime().get(LogAnalysisService.class);
     }
 
     AuditLog audit() {
@@ -266,7 +267,7 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /** Returns the live tail service. Call {@link #ensureEnabled} first. */
-    LiveTailService tails() {
+    LiveTailService liveTailService() {
         return Objects.requireNonNull(tails);
     }
 
@@ -275,7 +276,7 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /** Whether the runtime was created. */
-    public boolean isUsed() {
+    public boolean isRuntimeCreated() {
         return runtime != null;
     }
 
@@ -292,7 +293,8 @@ public final class ExtensionHost implements AutoCloseable {
             ExtensionRequest request,
             BooleanSupplier isRevoked,
             Function<ExtensionReply, T> encode) {
-        return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request, isRevoked)));
+        return pools.run(
+                command, request.projectOrTenantHeader(), () -> encode.apply(handle(command, request, isRevoked)));
     }
 
     ExtensionHeapReservation newHeapReservation() {
@@ -300,7 +302,7 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /** Returns whether a project is waiting for this command's thread pool without having any of its threads. */
-    boolean isStarving(CommandSpec command) {
+    boolean hasStarvedProject(CommandSpec command) {
         return pools.isStarving(command);
     }
 
@@ -310,7 +312,7 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /** Runs a query in the read pool. */
-    <T> CompletableFuture<T> read(Function<LogProjectStore, T> query) {
+    <T> CompletableFuture<T> submitQuery(Function<LogProjectStore, T> query) {
         // The command only selects the pool. All such queries share the pseudo project "*" in its fair queue.
         return pools.run(
                 RequestMetricDescriptors.LIST_METRICS,
@@ -319,11 +321,11 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /** Loads the final status of an analysis; empty if it has not finished. */
-    CompletableFuture<Optional<AnalysisStatusEvent>> finalStatus(AnalysisId id) {
+    CompletableFuture<Optional<AnalysisStatusEvent>> loadFinalStatus(AnalysisId id) {
         return pools.run(
                 LogAnalysisDescriptors.GET_ANALYSIS,
                 id.project(),
-                () -> analysis().analyses().endOf(id));
+                () -> analysis().analyses().readFinalStatus(id));
     }
 
     private ExtensionReply handle(CommandSpec command, ExtensionRequest request, BooleanSupplier isRevoked)
@@ -331,13 +333,13 @@ public final class ExtensionHost implements AutoCloseable {
         if (request.caller().isDisconnected()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client disconnected while the request was queued");
         }
-        if (command.equals(ShareLinkDescriptors.OPEN_SHARE) && !isUsed() && !hasData()) {
+        if (command.equals(ShareLinkDescriptors.OPEN_SHARE) && !isRuntimeCreated() && !hasExtensionData()) {
             // An unauthenticated client must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }
         // A request is revoked when the cluster member that forwarded it gives up. Starting the runtime can take
         // seconds, so that is checked afterwards.
-        ExtensionRuntime running = runtime();
+        ExtensionRuntime running = getOrStartRuntime();
         if (isRevoked.getAsBoolean()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has abandoned the request");
         }

@@ -35,10 +35,10 @@ public final class ExtensionRoutes {
     private record Response(int status, Map<String, String> headers, byte[] body) {
         void writeTo(HttpServerExchange exchange) {
             // Status 0 selects the route's default.
-            exchange.status(status == 0 ? exchange.route().status() : status)
+            exchange.setStatus(status == 0 ? exchange.route().status() : status)
                     .out()
                     .raw(body);
-            headers.forEach(exchange::replyHeader);
+            headers.forEach(exchange::addResponseHeader);
         }
     }
 
@@ -65,7 +65,7 @@ public final class ExtensionRoutes {
     public void addTo(HttpRouteBinder routes) {
         for (CommandSpec command : ExtensionRegistry.commands()) {
             for (CommandRoute route : command.routes()) {
-                List<String> variables = route.variables();
+                List<String> variables = route.pathVariableNames();
                 routes.add(route, exchange -> execute(command, variables, exchange));
             }
         }
@@ -81,7 +81,7 @@ public final class ExtensionRoutes {
                     ExtensionDispatcher.copy(exchange.fields(), exchange.route().request()));
         }
         for (int i = 0; i < variables.size(); i++) {
-            exchange.path(i, pathSegment);
+            exchange.decodePathVariable(i, pathSegment);
             arguments.put(variables.get(i), new String(pathSegment.toArray(), StandardCharsets.UTF_8));
         }
         RestCommandCall call = new RestCommandCall(exchange, 0);

@@ -58,7 +58,7 @@ final class ExtensionSubscriptionPoller<T> {
 
     private void poll() {
         if (!closed) {
-            var _ = host.read(query).whenCompleteAsync(this::onResult, sink.loop());
+            var _ = host.submitQuery(query).whenCompleteAsync(this::onResult, sink.loop());
         }
     }
 

@@ -7,6 +7,6 @@ import io.synap.server.core.value.RequestParameters;
 interface ExtensionSubscriptionSource extends SubscriptionSource {
     @Override
     default long shards(RequestParameters arguments) {
-        return 1L << ExtensionHost.SHARD;
+        return 1L << ExtensionHost.EXTENSION_SHARD;
     }
 }

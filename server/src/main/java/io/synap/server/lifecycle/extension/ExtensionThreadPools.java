@@ -101,7 +101,7 @@ final class ExtensionThreadPools {
         if (command.has(RedisCommandFlag.NO_AUTH)) {
             return anonymous;
         }
-        if (command.waits()) {
+        if (command.mayBlock()) {
             return command.has(CommandTrait.SLOW) ? slow : exportPool;
         }
         // Ingestion needs the WRITE permission. Writes with any other permission change the configuration.

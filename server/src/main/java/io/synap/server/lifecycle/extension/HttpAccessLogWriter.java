@@ -135,7 +135,7 @@ final class HttpAccessLogWriter {
         }
         long count = batches.stream().mapToLong(RequestRecordEncoder::count).sum();
         try {
-            host.runtime().get(ApiMonitoringService.class).appendAccessRecords(batches);
+            host.getOrStartRuntime().get(ApiMonitoringService.class).appendAccessRecords(batches);
             counters.addReceived("edge", count);
             isFailing = false;
         } catch (RuntimeException e) {

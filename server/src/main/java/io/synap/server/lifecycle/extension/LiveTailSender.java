@@ -168,7 +168,7 @@ final class LiveTailSender implements SubscriptionHandle {
         // Fetch only when the sink has capacity: the first update can have any size, so it must not be buffered here.
         if (pending.isEmpty() && !isFetching && !closed && sink.capacity() > 0) {
             isFetching = true;
-            tail.next();
+            tail.requestUpdates();
         }
     }
 
@@ -176,7 +176,7 @@ final class LiveTailSender implements SubscriptionHandle {
         close();
         try {
             // If the shard has moved to another node, report that instead of the original reason.
-            access.ensureServed(1L << ExtensionHost.SHARD);
+            access.requireShardsServed(1L << ExtensionHost.EXTENSION_SHARD);
         } catch (SynapException e) {
             sink.end(e);
             return;
@@ -200,7 +200,7 @@ final class LiveTailSender implements SubscriptionHandle {
         }
 
         @Override
-        public void updates(List<LiveTailSubscription.Update> updates) {
+        public void onUpdates(List<LiveTailSubscription.Update> updates) {
             onLoop(() -> {
                 isFetching = false;
                 pending.addAll(updates);
@@ -209,7 +209,7 @@ final class LiveTailSender implements SubscriptionHandle {
         }
 
         @Override
-        public void ended(SynapException reason) {
+        public void onEnded(SynapException reason) {
             onLoop(() -> end(reason));
         }
 

@@ -105,7 +105,7 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
         // exists.
         int index = resumed != null && position.recovered() ? resumed.index() : 0;
         return new LiveTailSender(
-                host.tails(),
+                host.liveTailService(),
                 sink,
                 access,
                 new LiveTailSender.Start(
@@ -137,12 +137,12 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
                         Set.of("", "next").contains(from) ? now : ListQuerySchema.parseMillis("from", from));
             }
             // Only validates the filters.
-            var _ = LogRecordQuery.filter(filters.without("from"));
+            var _ = LogRecordQuery.compileRecordFilter(filters.without("from"));
             ClientIdentity identity = call.identity();
             return new MultiProjectLiveTail(
                     host,
                     sink,
-                    LogRecordQuery.projects(filters)
+                    LogRecordQuery.compileProjectFilter(filters)
                             .and(project -> ExtensionCaller.hasProjectPermission(identity, Permission.READ, project)),
                     from,
                     (project, start, projectSink) -> LiveTailSubscriptionSource.this.openProjectTail(
@@ -181,7 +181,7 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
             StreamHandlerRegistry.Start position = resolveStart(project, noFilters);
             LiveTailCursor cursor = new LiveTailCursor(position.epoch(), position.offset(), 0);
             return new LiveTailSender(
-                    host.tails(),
+                    host.liveTailService(),
                     sink,
                     access,
                     new LiveTailSender.Start(

@@ -70,7 +70,7 @@ public record HandlerDependencies(
 
     @Override
     public void sweepPresence() {
-        var _ = rooms.presence().sweep();
+        var _ = rooms.presence().removeExpiredMembers();
     }
 
     @Override

@@ -136,10 +136,10 @@ public enum ServerFeature {
             DataNode node = handlerDependencies.node();
             StreamService rooms = new StreamService(
                             loop.access, handlerDependencies.streams().eventBytesMax())
-                    .onAppended(loop.metrics.newAppendCounter());
+                    .withAppendListener(loop.metrics.newAppendCounter());
             SharedTopicClient shared = new SharedTopicClient(loop.executor, node.newRandom());
             TopicService topicService = new TopicService(loop.access, handlerDependencies.topics())
-                    .acrossGroups(shared)
+                    .withSharedTopicClient(shared)
                     .onAppended(loop.metrics.newAppendCounter());
             PartitionEventCodec events = new PartitionEventCodec(
                     rooms, topicService, handlerDependencies.streams(), handlerDependencies.limits(), node.engine());
@@ -242,7 +242,7 @@ public enum ServerFeature {
                     loop,
                     services.admin(),
                     RespObjectCommands::memoryUsage,
-                    lines -> RespPubSubCommands.describe(services.pubSub(), lines));
+                    lines -> RespPubSubCommands.addInfoStats(services.pubSub(), lines));
         }
     },
     EXTENSIONS(ExtensionRegistry.commands()) {

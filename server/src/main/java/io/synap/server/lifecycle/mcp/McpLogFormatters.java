@@ -63,8 +63,8 @@ final class McpLogFormatters {
 
     private McpLogFormatters() {}
 
-    static ObjectNode projects(JsonNode result, McpToolInput input) {
-        return page(
+    static ObjectNode formatProjects(JsonNode result, McpToolInput input) {
+        return formatPage(
                 "projects",
                 PROJECT,
                 result,
@@ -73,12 +73,12 @@ final class McpLogFormatters {
     }
 
     /** Only makes the link absolute, because the command has already applied the token budget. */
-    static ObjectNode context(JsonNode result, McpToolInput input) {
+    static ObjectNode formatContext(JsonNode result, McpToolInput input) {
         String link = result.path("link").asText();
         return link.startsWith("/") ? ((ObjectNode) result).put("link", input.serverUrl() + link) : (ObjectNode) result;
     }
 
-    static ObjectNode analysis(JsonNode result, McpToolInput input) {
+    static ObjectNode formatAnalysis(JsonNode result, McpToolInput input) {
         ObjectNode output = selectFields(ANALYSIS, result, input);
         if (!result.hasNonNull("error")) {
             output.put(
@@ -86,12 +86,12 @@ final class McpLogFormatters {
                     (result.has("result") ? "Call" : "Wait a few seconds, then call")
                             + " log_context with this analysis.");
         }
-        return fitToBudget(
+        return addLinkAndFitToBudget(
                 output, input, "analyses", "analysis", result.path("id").asText());
     }
 
-    static ObjectNode records(JsonNode result, McpToolInput input) {
-        result.path("data").forEach(row -> row.withObjectProperty("attributes").remove(LogRecord.TEMPLATE));
+    static ObjectNode formatRecords(JsonNode result, McpToolInput input) {
+        result.path("data").forEach(row -> row.withObjectProperty("attributes").remove(LogRecord.TEMPLATE_ATTRIBUTE));
         ObjectNode summary = selectFields(TOTAL, result, input);
         if (result.at("/metadata/partial").asBoolean()) {
             summary.put(
@@ -109,7 +109,7 @@ final class McpLogFormatters {
         List.of("q", "mode", "level", "source", "order")
                 .forEach(name -> parameters.addAll(List.of(name, input.text(name))));
         parameters.addAll(timeRangeParameters(input));
-        return page(
+        return formatPage(
                 "records",
                 RECORD,
                 result,
@@ -117,9 +117,9 @@ final class McpLogFormatters {
                 withConsoleLink(summary, input, "search", parameters.toArray(String[]::new)));
     }
 
-    static ObjectNode patterns(JsonNode result, McpToolInput input) {
+    static ObjectNode formatPatterns(JsonNode result, McpToolInput input) {
         ObjectNode summary = selectFields(TOTAL, result, input);
-        return page(
+        return formatPage(
                 "patterns",
                 PATTERN,
                 result,
@@ -128,7 +128,7 @@ final class McpLogFormatters {
     }
 
     /** Splits the explanation into sentences, so that a long explanation is paginated instead of truncated. */
-    static ObjectNode explanation(JsonNode result, McpToolInput input) {
+    static ObjectNode formatExplanation(JsonNode result, McpToolInput input) {
         ObjectNode output = selectFields(EXPLANATION_SUMMARY, result, input);
         new TextRedactor(input.redaction())
                 .apply(result.path("answer").asText())
@@ -136,16 +136,16 @@ final class McpLogFormatters {
                 .filter(line -> !line.isBlank())
                 .forEach(output.putArray("lines")::add);
         return input.text("pattern_id").isEmpty()
-                ? fitToBudget(
+                ? addLinkAndFitToBudget(
                         output,
                         input,
                         "analyses",
                         "analysis",
                         result.path("analysis").asText(""))
-                : fitToBudget(output, input, "patterns", "pattern", input.text("pattern_id"));
+                : addLinkAndFitToBudget(output, input, "patterns", "pattern", input.text("pattern_id"));
     }
 
-    static ObjectNode correlations(JsonNode result, McpToolInput input) {
+    static ObjectNode formatCorrelations(JsonNode result, McpToolInput input) {
         ObjectNode output = selectFields(CORRELATION_SUMMARY, result, input);
         if (result.path("partial").asBoolean()) {
             output.put(
@@ -161,18 +161,20 @@ final class McpLogFormatters {
                     "A correlation needs errors that come again and again. For one incident, use log_pattern_list with"
                             + " the level warn and order_by first_seen_ms.");
         }
-        output.set("correlations", rows(PromptFieldSelector.CORRELATION, result.path("correlations"), input));
-        return fitToBudget(
+        output.set(
+                "correlations", selectRowFields(PromptFieldSelector.CORRELATION, result.path("correlations"), input));
+        return addLinkAndFitToBudget(
                 output, input, "correlations", timeRangeParameters(input).toArray(String[]::new));
     }
 
-    static ObjectNode suggestions(JsonNode result, McpToolInput input) {
-        ObjectNode output =
-                input.arguments().objectNode().set("entries", rows(SUGGESTION, result.path("suggestions"), input));
+    static ObjectNode formatSuggestions(JsonNode result, McpToolInput input) {
+        ObjectNode output = input.arguments()
+                .objectNode()
+                .set("entries", selectRowFields(SUGGESTION, result.path("suggestions"), input));
         if (result.path("suggestions").isEmpty()) {
             output.put("advice", "No entry fits. log_explain also works without one.");
         }
-        return fitToBudget(
+        return addLinkAndFitToBudget(
                 output,
                 input,
                 "knowledge",
@@ -180,8 +182,8 @@ final class McpLogFormatters {
                 result.at("/suggestions/0/id").asText());
     }
 
-    static ObjectNode tickets(JsonNode result, McpToolInput input) {
-        return page(
+    static ObjectNode formatTickets(JsonNode result, McpToolInput input) {
+        return formatPage(
                 "tickets",
                 TICKET_ROW,
                 result,
@@ -190,7 +192,7 @@ final class McpLogFormatters {
     }
 
     /** Formats a ticket. Its evidence was already redacted when it was copied into the ticket. */
-    static ObjectNode ticket(JsonNode result, McpToolInput input) {
+    static ObjectNode formatTicket(JsonNode result, McpToolInput input) {
         ObjectNode output = selectFields(TICKET, result, input);
         result.path("evidence").forEachEntry((name, value) -> {
             if (value.isArray() && !value.isEmpty()) {
@@ -200,11 +202,12 @@ final class McpLogFormatters {
                 output.set(name, value);
             }
         });
-        return fitToBudget(output, input, "tickets", "ticket", result.path("id").asText());
+        return addLinkAndFitToBudget(
+                output, input, "tickets", "ticket", result.path("id").asText());
     }
 
-    static ObjectNode changedTicket(JsonNode result, McpToolInput input) {
-        return fitToBudget(
+    static ObjectNode formatChangedTicket(JsonNode result, McpToolInput input) {
+        return addLinkAndFitToBudget(
                 selectFields(CHANGED_TICKET, result, input),
                 input,
                 "tickets",
@@ -216,7 +219,7 @@ final class McpLogFormatters {
         return selector.of(result, input.tier(), new TextRedactor(input.redaction()));
     }
 
-    private static JsonNode rows(PromptFieldSelector selector, JsonNode rows, McpToolInput input) {
+    private static JsonNode selectRowFields(PromptFieldSelector selector, JsonNode rows, McpToolInput input) {
         return selector.ofAll(rows, input.tier(), new TextRedactor(input.redaction()));
     }
 
@@ -243,21 +246,22 @@ final class McpLogFormatters {
     }
 
     /** Formats one page of a command that paginates its own results. */
-    private static ObjectNode page(
+    private static ObjectNode formatPage(
             String name, PromptFieldSelector selector, JsonNode result, McpToolInput input, ObjectNode summary) {
         JsonNode metadata = result.path("metadata");
         List<String> cursors = metadata.path(ExtensionCommandFields.ROW_CURSORS.name())
                 .valueStream()
                 .map(JsonNode::asText)
                 .toList();
-        summary.set(name, rows(selector, result.path("data"), input));
+        summary.set(name, selectRowFields(selector, result.path("data"), input));
         return TokenBudget.ofPage(
                         summary, input.tier(), cursors, metadata.path("cursor").textValue())
                 .json();
     }
 
     /** Adds the console link to a complete result, and returns the page of it that fits the token budget. */
-    private static ObjectNode fitToBudget(ObjectNode output, McpToolInput input, String tab, String... parameters) {
+    private static ObjectNode addLinkAndFitToBudget(
+            ObjectNode output, McpToolInput input, String tab, String... parameters) {
         OutputDetailLevel tier = input.tier();
         String cursor = input.arguments().path("cursor").textValue();
         return TokenBudget.of(withConsoleLink(output, input, tab, parameters), tier, tier.tokensMax(), "", cursor)

@@ -43,7 +43,7 @@ public final class McpLogTools {
                             LogProjectDescriptors.LIST_PROJECTS,
                             "Lists the log projects. Other log tools need an id of these.")
                     .withPayloadMapper(McpLogTools::normalizeArguments),
-            McpLogFormatters::projects);
+            McpLogFormatters::formatProjects);
     private static final McpTool CONTEXT = projectTool(
                     "log_context",
                     TicketDescriptors.CONTEXT,
@@ -51,7 +51,7 @@ public final class McpLogTools {
                             + " a completed analysis.")
             .accepts("analysis", "From log_analyze. By default the latest one, which can be old.")
             .accepts("cursor", CURSOR_DESCRIPTION)
-            .withFormatter(McpLogFormatters::context);
+            .withFormatter(McpLogFormatters::formatContext);
     private static final McpTool PATTERNS = pagedByCommand(
             projectTool(
                             "log_pattern_list",
@@ -63,8 +63,8 @@ public final class McpLogTools {
                     .accepts(string("order_by", "The greatest first. By default count.")
                             .oneOf("count", "first_seen_ms", "last_seen_ms"))
                     .withPayloadMapper(
-                            (payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
-            McpLogFormatters::patterns);
+                            (payload, _) -> renameField(payload.put("order", "desc"), "level__gte", "severity__gte")),
+            McpLogFormatters::formatPatterns);
     private static final McpTool TICKETS = pagedByCommand(
             projectTool(
                             "ticket_list",
@@ -72,25 +72,25 @@ public final class McpLogTools {
                             "Lists the tickets of a log project, the newest first.")
                     .accepts(TicketDescriptors.STATUS.about("Only these."))
                     .accepts("search", "Words of the title or the description, or the id of a pattern."),
-            McpLogFormatters::tickets);
+            McpLogFormatters::formatTickets);
     private static final McpTool TICKET = pagedByFormatter(
             projectTool(
                             "ticket_get",
                             TicketDescriptors.GET_TICKET,
                             "Returns a ticket with the evidence from the time of its creation.")
                     .requires("id", "From ticket_list."),
-            McpLogFormatters::ticket);
+            McpLogFormatters::formatTicket);
 
     public static final List<McpTool> ALL = List.of(
             PROJECTS,
             CONTEXT,
-            analyze(),
-            search(),
+            analyzeTool(),
+            searchTool(),
             PATTERNS,
-            explain(),
-            correlate(),
-            knowledge(),
-            createTicket(),
+            explainTool(),
+            correlateTool(),
+            knowledgeSearchTool(),
+            ticketCreationTool(),
             TICKETS,
             TICKET,
             projectTool(
@@ -101,7 +101,7 @@ public final class McpLogTools {
                     .accepts("status", "The ticket's status.")
                     .accepts("severity", "The ticket's severity.")
                     .withHints(IDEMPOTENT)
-                    .withFormatter(McpLogFormatters::changedTicket));
+                    .withFormatter(McpLogFormatters::formatChangedTicket));
 
     private static final List<McpResource> RESOURCES = List.of(
             new McpResource("synap://logs", "log_projects", "The log projects.", PROJECTS),
@@ -117,16 +117,16 @@ public final class McpLogTools {
 
     private McpLogTools() {}
 
-    private static McpTool analyze() {
+    private static McpTool analyzeTool() {
         return withRecordFilters(projectTool(
                         "log_analyze",
                         LogAnalysisDescriptors.START_ANALYSIS,
                         "Analyses the records of a project, stores the result, and returns its id for log_context."))
                 .withPayloadMapper((payload, _) -> payload.put("wait", true))
-                .withFormatter(McpLogFormatters::analysis);
+                .withFormatter(McpLogFormatters::formatAnalysis);
     }
 
-    private static McpTool search() {
+    private static McpTool searchTool() {
         McpTool tool = projectTool(
                         "log_search",
                         LogSearchDescriptors.SEARCH_COMMAND,
@@ -140,10 +140,10 @@ public final class McpLogTools {
                 .accepts("order", "With asc, the oldest first.");
         return pagedByCommand(
                 withRecordFilters(tool).withPayloadMapper((payload, _) -> payload.put("count", true)),
-                McpLogFormatters::records);
+                McpLogFormatters::formatRecords);
     }
 
-    private static McpTool explain() {
+    private static McpTool explainTool() {
         McpTool tool = projectTool(
                         "log_explain",
                         AssistantDescriptors.EXPLAIN,
@@ -160,10 +160,10 @@ public final class McpLogTools {
                 .withPayloadMapper(
                         (payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
                 .withHints(OPEN_WORLD);
-        return pagedByFormatter(tool, McpLogFormatters::explanation);
+        return pagedByFormatter(tool, McpLogFormatters::formatExplanation);
     }
 
-    private static McpTool correlate() {
+    private static McpTool correlateTool() {
         McpTool tool = projectTool(
                         "log_correlate",
                         LogFindingDescriptors.FIND_ERROR_CORRELATIONS,
@@ -171,10 +171,10 @@ public final class McpLogTools {
                                 + " for a cause; it proves none.")
                 .accepts("lag_ms", "The longest time between the two.")
                 .accepts(string("by", "What is compared. By default pattern.").oneOf("pattern", "source"));
-        return pagedByFormatter(withRecordFilters(tool), McpLogFormatters::correlations);
+        return pagedByFormatter(withRecordFilters(tool), McpLogFormatters::formatCorrelations);
     }
 
-    private static McpTool knowledge() {
+    private static McpTool knowledgeSearchTool() {
         McpTool tool = projectTool(
                         "knowledge_search",
                         KnowledgeDescriptors.SUGGEST,
@@ -183,10 +183,10 @@ public final class McpLogTools {
                 .accepts("pattern_id", "From another log tool.")
                 .accepts("text", "An error message or a question.")
                 .withPayloadMapper((payload, _) -> payload.put("limit", KnowledgeSuggester.LIMIT_MAX));
-        return pagedByFormatter(tool, McpLogFormatters::suggestions);
+        return pagedByFormatter(tool, McpLogFormatters::formatSuggestions);
     }
 
-    private static McpTool createTicket() {
+    private static McpTool ticketCreationTool() {
         return projectTool(
                         "ticket_create",
                         TicketDescriptors.CREATE_TICKET,
@@ -198,7 +198,7 @@ public final class McpLogTools {
                 .accepts("analysis", "The id of the analysis that shows it.")
                 .accepts("patterns", "The ids of up to 10 patterns that show it.")
                 .withHints(IDEMPOTENT)
-                .withFormatter(McpLogFormatters::changedTicket);
+                .withFormatter(McpLogFormatters::formatChangedTicket);
     }
 
     /** Creates a tool that requires a project. Payload mappers added later run after {@link #normalizeArguments}. */
@@ -237,7 +237,7 @@ public final class McpLogTools {
     private static void normalizeArguments(ObjectNode payload, McpToolInput input) {
         payload.removeIf(value -> value.isTextual() && value.textValue().isEmpty());
         // The suffix __gte is the commands' filter syntax for "at least".
-        rename(payload, "level", "level__gte");
+        renameField(payload, "level", "level__gte");
         for (String name : List.of("from", "to")) {
             if (payload.has(name)) {
                 payload.put(name, parseTimeMillis(name, input.text(name)));
@@ -262,7 +262,7 @@ public final class McpLogTools {
         }
     }
 
-    private static void rename(ObjectNode payload, String name, String newName) {
+    private static void renameField(ObjectNode payload, String name, String newName) {
         if (payload.has(name)) {
             payload.set(newName, payload.remove(name));
         }

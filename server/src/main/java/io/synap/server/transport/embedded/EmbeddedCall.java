@@ -35,8 +35,8 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
      * Thrown when a subscription command runs on a loop that does not own the client's subscriptions. The call is then
      * resubmitted to the client's home loop.
      */
-    private static final class WrongLoop extends RuntimeException {
-        WrongLoop() {
+    private static final class WrongLoopException extends RuntimeException {
+        WrongLoopException() {
             super("the call belongs to another loop", null, false, false);
         }
     }
@@ -62,7 +62,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     private @Nullable SynapClientException failure;
     private boolean onHelper;
 
-    /** Set by {@link WrongLoop}, and cleared when {@link #deliver} resubmits the call. */
+    /** Set by {@link WrongLoopException}, and cleared when {@link #completeOrResubmit} resubmits the call. */
     private boolean needsHomeLoop;
 
     /** Set when the handler has produced its response, which may still wait for an fsync. */
@@ -91,7 +91,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         return transport;
     }
 
-    boolean isFor(Call<?> sent) {
+    boolean wraps(Call<?> sent) {
         return call.equals(sent);
     }
 
@@ -113,28 +113,28 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     /** Counts the call as pending. Thread-safe. */
-    void countPending() {
+    void addToInFlightCount() {
         if (countedAsPending.compareAndSet(false, true)) {
             transport.incrementPending();
         }
     }
 
-    private void uncountPending() {
+    private void removeFromInFlightCount() {
         if (countedAsPending.compareAndSet(true, false)) {
             transport.decrementPending();
         }
     }
 
     /** Whether the call needs no further work. */
-    boolean isFinished() {
-        return finished || isUnwanted() || transport.isClosed();
+    boolean needsNoFurtherWork() {
+        return finished || isResultUnneeded() || transport.isClosed();
     }
 
     /**
      * Returns whether the client no longer needs the result. A call that has acquired something, such as a lease, needs
      * its result even after cancellation, in order to release it.
      */
-    private boolean isUnwanted() {
+    private boolean isResultUnneeded() {
         return (call.isDone() || call.isAbandoned()) && !(call.needsAnswer() && (executed || largeValueWriter != null));
     }
 
@@ -159,11 +159,11 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         String command = call.command().name();
         try {
             // The response frame has request ID 0, because an in-process call needs no correlation.
-            var _ = out().begin(0);
+            var _ = out().beginResponse(0);
             loop().commands().execute(this, command, null, this);
-        } catch (WrongLoop e) {
+        } catch (WrongLoopException e) {
             needsHomeLoop = true;
-            loop().addFinished(this);
+            loop().queueForDelivery(this);
         }
     }
 
@@ -171,7 +171,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     public ProtoResultEncoder out() {
         ProtoResultEncoder output = out;
         if (output == null) {
-            output = loop().resultEncoder();
+            output = loop().acquireEncoder();
             out = output;
         }
         return output;
@@ -190,7 +190,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     @Override
     public SubscriberSession subscriberSession() {
         if (loop != transport.home()) {
-            throw new WrongLoop();
+            throw new WrongLoopException();
         }
         return transport.connection().subscriptions();
     }
@@ -216,7 +216,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     @Override
-    protected @Nullable String sentTraceparent() {
+    protected @Nullable String clientTraceparent() {
         byte[] trace = call.traceparent();
         return trace.length == 0 ? null : new String(trace, StandardCharsets.US_ASCII);
     }
@@ -239,7 +239,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     /** Called when the call starts or stops waiting for a webhook. Its deadline is watched meanwhile. */
     @Override
-    protected void setAwaitingHook(boolean waiting) {
+    protected void setAwaitingAsyncWork(boolean waiting) {
         if (waiting) {
             loop().trackPending(this);
         }
@@ -248,7 +248,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     /** Holds back later calls while this call waits for its own write, just as during a wait for log capacity. */
     @Override
     protected void setAwaitingOwnWrite(boolean waiting) {
-        setAwaitingLogCapacity(waiting);
+        setAwaitingCapacityOrShard(waiting);
     }
 
     /**
@@ -263,7 +263,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     @Override
-    protected void setAwaitingLogCapacity(boolean waiting) {
+    protected void setAwaitingCapacityOrShard(boolean waiting) {
         if (waiting) {
             loop().trackPending(this);
         }
@@ -308,7 +308,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     /** Copies one chunk of a large value into the result, and lets other tasks run before the next. */
     private void copyChunk() {
         LargeProtoWriter value = largeValueWriter;
-        if (value == null || isFinished()) {
+        if (value == null || needsNoFurtherWork()) {
             abandon();
         } else if (value.writeNext(out())) {
             closeLargeBody();
@@ -321,31 +321,31 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     private void finish() {
         if (!finished) {
             finished = true;
-            onFinished();
+            queueForDelivery();
             startSubscription();
         }
     }
 
     /** Called when the call has a result or an error. */
-    void onFinished() {
-        loop().addFinished(this);
+    void queueForDelivery() {
+        loop().queueForDelivery(this);
     }
 
     @Override
     protected boolean isClientDisconnected() {
-        return isFinished();
+        return needsNoFurtherWork();
     }
 
     /** Ends the call because the client no longer waits for the reply. */
     @Override
     protected void abandon() {
         if (!finished) {
-            end(transport.closedReason());
+            failAndCancel(transport.closedReason());
         }
     }
 
     /** Fails the call and cancels its work. */
-    void end(SynapClientException reason) {
+    void failAndCancel(SynapClientException reason) {
         if (finished) {
             return;
         }
@@ -357,27 +357,27 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
                 ? SynapClientException.of(ClientFault.CONNECTION_LOST)
                 : reason;
         clientDisconnected();
-        onFinished();
+        queueForDelivery();
     }
 
     /** Fails the call after an unexpected exception. */
     void failUnexpectedly(Throwable cause) {
-        end(SynapClientException.ofServer(ErrorCode.INTERNAL.name(), "an unexpected error: " + cause));
+        failAndCancel(SynapClientException.ofServer(ErrorCode.INTERNAL.name(), "an unexpected error: " + cause));
     }
 
     /** Fails the call because the loop has ended. Thread-safe. */
-    void refuse() {
-        uncountPending();
+    void failOnClosedLoop() {
+        removeFromInFlightCount();
         call.failed(transport.closedReason());
     }
 
     /** Fails the call if it was cancelled or its deadline has passed. */
     void failIfCancelledOrOverdue(long now) {
-        if (isUnwanted()) {
-            end(SynapClientException.of(ClientFault.CLIENT_CLOSED));
+        if (isResultUnneeded()) {
+            failAndCancel(SynapClientException.of(ClientFault.CLIENT_CLOSED));
         } else if (call.deadlineNanos() - now <= 0) {
             // An idempotent command is reported as unsent, which tells the client that a retry is safe.
-            end(
+            failAndCancel(
                     call.command().retry() == Command.Retry.FREELY
                             ? SynapClientException.unsent(
                                     ClientFault.DEADLINE_PASSED, ClientFault.DEADLINE_PASSED.message())
@@ -386,7 +386,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     /** Makes the helper thread complete the call. Must be called before the call is submitted. */
-    final void completeOnHelper() {
+    final void requireCompletionOnHelper() {
         onHelper = true;
     }
 
@@ -395,7 +395,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     /** Completes the call, or submits it to the loop that must execute it. The caller must have left the loop. */
-    void deliver() {
+    void completeOrResubmit() {
         if (needsHomeLoop) {
             needsHomeLoop = false;
             recycleEncoder();
@@ -406,7 +406,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     final void complete() {
-        uncountPending();
+        removeFromInFlightCount();
         SynapClientException error = failure;
         ProtoResultEncoder output = out;
         if (error != null) {
@@ -427,7 +427,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         out = null;
         // A cancelled command may still write into its output.
         if (output != null && failure == null && loop != null) {
-            loop.returnOutput(output);
+            loop.releaseEncoder(output);
         }
     }
 

@@ -44,12 +44,12 @@ final class EmbeddedEventLoop {
     private static final long CLOSE_PARK_NANOS = 50_000;
 
     /** The number of calls of a thread between two checks of its stack depth; a power of two. */
-    private static final int CALLS_PER_CHECK = 64;
+    private static final int CALLS_PER_STACK_CHECK = 64;
 
     /** Two counters per thread: its number of calls, and its number of nested deliveries. */
     private static final ThreadLocal<int[]> THREAD_COUNTERS = ThreadLocal.withInitial(() -> new int[2]);
 
-    private static final long UNWIND_MILLIS = 1;
+    private static final long STACK_UNWIND_DELAY_MILLIS = 1;
 
     private final CallerRunsEventLoop eventLoop;
     private final ScheduledExecutorService helper;
@@ -57,9 +57,9 @@ final class EmbeddedEventLoop {
     private final int subscriptionsMax;
 
     /** The calls that could not finish immediately. {@link #sweep} checks their deadlines. */
-    private final Set<EmbeddedCall> pending = new LinkedHashSet<>();
+    private final Set<EmbeddedCall> pendingCalls = new LinkedHashSet<>();
     /** Calls that wait because earlier ones wait for log capacity. */
-    private final ArrayDeque<EmbeddedCall> held = new ArrayDeque<>();
+    private final ArrayDeque<EmbeddedCall> heldCalls = new ArrayDeque<>();
 
     private int logCapacityWaiterCount;
     private long sweepDueNanos;
@@ -73,7 +73,7 @@ final class EmbeddedEventLoop {
     private List<EmbeddedSubscription> subscriptionsToDeliver = new ArrayList<>();
 
     /** An idle result encoder, kept for reuse. Thread-safe. */
-    private final AtomicReference<@Nullable ProtoResultEncoder> spareOutput = new AtomicReference<>();
+    private final AtomicReference<@Nullable ProtoResultEncoder> spareEncoder = new AtomicReference<>();
 
     EmbeddedEventLoop(
             EmbeddedCommandProvider services,
@@ -105,7 +105,7 @@ final class EmbeddedEventLoop {
     void submit(EmbeddedCall call) {
         boolean deep = isStackDeep();
         if (deep) {
-            call.completeOnHelper();
+            call.requireCompletionOnHelper();
         }
         if (!deep && eventLoop.enter()) {
             try {
@@ -114,7 +114,7 @@ final class EmbeddedEventLoop {
                 if (eventLoop.hasTasks()) {
                     enqueue(call);
                 } else {
-                    run(call);
+                    startOrHold(call);
                 }
             } finally {
                 drainExitAndDeliver();
@@ -125,20 +125,20 @@ final class EmbeddedEventLoop {
     }
 
     private void enqueue(EmbeddedCall call) {
-        call.countPending();
-        if (!eventLoop.offer(() -> run(call))) {
-            call.refuse();
+        call.addToInFlightCount();
+        if (!eventLoop.offer(() -> startOrHold(call))) {
+            call.failOnClosedLoop();
         }
     }
 
     /**
      * Whether the caller's stack is so deep that the helper thread must complete the call. Callbacks usually run
      * synchronously, so an application that makes each call from the previous call's callback would overflow its stack.
-     * The depth is measured only once in {@link #CALLS_PER_CHECK} calls.
+     * The depth is measured only once in {@link #CALLS_PER_STACK_CHECK} calls.
      */
     private static boolean isStackDeep() {
         int[] counters = THREAD_COUNTERS.get();
-        if (++counters[CALL_COUNT_INDEX] % CALLS_PER_CHECK != 0) {
+        if (++counters[CALL_COUNT_INDEX] % CALLS_PER_STACK_CHECK != 0) {
             return false;
         }
         if (StackDepthCheck.isDeep()) {
@@ -224,9 +224,9 @@ final class EmbeddedEventLoop {
                 EmbeddedCall next = call.next;
                 call.next = null;
                 if (call.completesOnHelper()) {
-                    deliverLater(call);
+                    deliverOnHelper(call);
                 } else {
-                    runCallback(call::deliver);
+                    runCallback(call::completeOrResubmit);
                 }
                 call = next;
             }
@@ -244,11 +244,12 @@ final class EmbeddedEventLoop {
     /**
      * Completes a call on the helper thread, after a short delay in which the caller can return from its deep stack.
      */
-    private void deliverLater(EmbeddedCall call) {
+    private void deliverOnHelper(EmbeddedCall call) {
         try {
-            var _ = helper.schedule(() -> runCallback(call::deliver), UNWIND_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = helper.schedule(
+                    () -> runCallback(call::completeOrResubmit), STACK_UNWIND_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException terminated) {
-            runCallback(call::deliver);
+            runCallback(call::completeOrResubmit);
         }
     }
 
@@ -261,19 +262,19 @@ final class EmbeddedEventLoop {
         }
     }
 
-    private void run(EmbeddedCall call) {
+    private void startOrHold(EmbeddedCall call) {
         call.assignLoop(this);
-        if (closed || call.isFinished()) {
-            call.end(call.transport().closedReason());
-        } else if (logCapacityWaiterCount > 0 || !held.isEmpty()) {
+        if (closed || call.needsNoFurtherWork()) {
+            call.failAndCancel(call.transport().closedReason());
+        } else if (logCapacityWaiterCount > 0 || !heldCalls.isEmpty()) {
             trackPending(call);
-            held.add(call);
+            heldCalls.add(call);
         } else {
-            begin(call);
+            startCall(call);
         }
     }
 
-    private void begin(EmbeddedCall call) {
+    private void startCall(EmbeddedCall call) {
         try {
             commands.replyScheduler().run(call);
         } catch (Throwable e) {
@@ -282,16 +283,16 @@ final class EmbeddedEventLoop {
         }
     }
 
-    private void runHeld() {
+    private void startHeldCalls() {
         while (logCapacityWaiterCount == 0) {
-            EmbeddedCall next = held.poll();
+            EmbeddedCall next = heldCalls.poll();
             if (next == null) {
                 return;
             }
-            if (next.isFinished()) {
-                next.end(next.transport().closedReason());
+            if (next.needsNoFurtherWork()) {
+                next.failAndCancel(next.transport().closedReason());
             } else {
-                begin(next);
+                startCall(next);
             }
         }
     }
@@ -302,21 +303,21 @@ final class EmbeddedEventLoop {
      */
     void onLogCapacityWait(boolean waits) {
         logCapacityWaiterCount += waits ? 1 : -1;
-        if (logCapacityWaiterCount == 0 && !held.isEmpty()) {
-            eventLoop.execute(this::runHeld);
+        if (logCapacityWaiterCount == 0 && !heldCalls.isEmpty()) {
+            eventLoop.execute(this::startHeldCalls);
         }
     }
 
     /** Watches the deadline of a pending call. */
     void trackPending(EmbeddedCall call) {
-        if (pending.add(call)) {
-            call.countPending();
+        if (pendingCalls.add(call)) {
+            call.addToInFlightCount();
             scheduleSweep(call.deadlineNanos());
         }
     }
 
     /** Queues a finished call for delivery. */
-    void addFinished(EmbeddedCall call) {
+    void queueForDelivery(EmbeddedCall call) {
         untrackPending(call);
         EmbeddedCall previous = finishedTail;
         if (previous == null) {
@@ -328,8 +329,8 @@ final class EmbeddedEventLoop {
     }
 
     void untrackPending(EmbeddedCall call) {
-        if (!pending.isEmpty()) {
-            pending.remove(call);
+        if (!pendingCalls.isEmpty()) {
+            pendingCalls.remove(call);
         }
     }
 
@@ -355,36 +356,39 @@ final class EmbeddedEventLoop {
         }
         sweepScheduled = false;
         commands.replyScheduler().failOverdue(now);
-        for (EmbeddedCall call : List.copyOf(pending)) {
+        for (EmbeddedCall call : List.copyOf(pendingCalls)) {
             call.failIfCancelledOrOverdue(now);
         }
-        pending.forEach(call -> scheduleSweep(call.deadlineNanos()));
+        pendingCalls.forEach(call -> scheduleSweep(call.deadlineNanos()));
     }
 
     /** Ends the wait of a call, if this loop has it. */
-    void cancel(Call<?> call) {
-        pending.stream().filter(candidate -> candidate.isFor(call)).findFirst().ifPresent(EmbeddedCall::cancelWait);
+    void cancelWait(Call<?> call) {
+        pendingCalls.stream()
+                .filter(candidate -> candidate.wraps(call))
+                .findFirst()
+                .ifPresent(EmbeddedCall::cancelWait);
     }
 
     /** Ends the pending calls of a transport. */
-    void end(EmbeddedTransport transport) {
-        for (EmbeddedCall call : List.copyOf(pending)) {
+    void failPendingCallsOf(EmbeddedTransport transport) {
+        for (EmbeddedCall call : List.copyOf(pendingCalls)) {
             if (call.transport() == transport) {
-                call.end(transport.closedReason());
+                call.failAndCancel(transport.closedReason());
             }
         }
     }
 
-    /** Returns an empty output. Thread-safe. */
-    ProtoResultEncoder resultEncoder() {
-        ProtoResultEncoder free = spareOutput.getAndSet(null);
+    /** Returns an empty encoder. Thread-safe. */
+    ProtoResultEncoder acquireEncoder() {
+        ProtoResultEncoder free = spareEncoder.getAndSet(null);
         return free == null ? ProtoResultEncoder.forResponses(OUTPUT_BYTES) : free;
     }
 
-    /** Accepts an output for reuse. Thread-safe. */
-    void returnOutput(ProtoResultEncoder output) {
+    /** Clears an encoder and keeps it for reuse. Thread-safe. */
+    void releaseEncoder(ProtoResultEncoder output) {
         output.clear();
-        spareOutput.set(output);
+        spareEncoder.set(output);
     }
 
     /** Ends the loop. No command executes after this method has returned. Thread-safe. */

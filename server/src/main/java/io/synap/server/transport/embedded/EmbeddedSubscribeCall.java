@@ -26,7 +26,7 @@ final class EmbeddedSubscribeCall extends EmbeddedCall {
      * before its first event.
      */
     @Override
-    void onFinished() {
+    void queueForDelivery() {
         loop().untrackPending(this);
         complete();
         if (call.isCompletedExceptionally()) {

@@ -70,7 +70,7 @@ final class EmbeddedTransport implements Transport {
 
     @Override
     public void cancel(Call<?> call) {
-        endpoint.loops().forEach(loop -> loop.execute(() -> loop.cancel(call)));
+        endpoint.loops().forEach(loop -> loop.execute(() -> loop.cancelWait(call)));
     }
 
     /** Decodes a call's arguments. If they are invalid, fails the call and returns null. */
@@ -222,7 +222,7 @@ final class EmbeddedTransport implements Transport {
             capacityMonitor.notifyAll();
         }
         home.execute(connection.subscriptions()::close);
-        endpoint.loops().forEach(loop -> loop.execute(() -> loop.end(this)));
+        endpoint.loops().forEach(loop -> loop.execute(() -> loop.failPendingCallsOf(this)));
         new ArrayList<>(subscriptions.values()).forEach(this::end);
         endpoint.unregister(this);
     }

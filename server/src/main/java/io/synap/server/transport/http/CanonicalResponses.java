@@ -47,7 +47,7 @@ final class CanonicalResponses {
             send.run();
             return;
         }
-        exchange.detach();
+        exchange.detachOutput();
         ByteBuffer json = exchange.out().view();
         vertx.executeBlocking(() -> mapping.response(json, query), true).onComplete(translated -> {
             if (translated.succeeded()) {

@@ -96,9 +96,9 @@ final class EndToEndHeaders {
             options.putHeader(HeaderNames.HOST, request.authority().toString());
         }
         options.addHeader(HeaderNames.VIA, via(request.version()));
-        options.putHeader(HeaderNames.MEMBER, leader.token());
+        options.putHeader(HeaderNames.MEMBER_TOKEN, leader.token());
         options.putHeader(HeaderNames.FORWARDED_FOR, exchange.clientAddress());
-        options.putHeader(HeaderNames.FORWARDED_PROTO, HttpLeaderForwarder.scheme(exchange));
+        options.putHeader(HeaderNames.FORWARDED_PROTO, HttpLeaderForwarder.originalClientScheme(exchange));
         TrustedProxies.Sender sender = exchange.connection.sender();
         if (sender != null && sender.host() != null) {
             options.putHeader(HeaderNames.FORWARDED_HOST, sender.host());
@@ -108,7 +108,7 @@ final class EndToEndHeaders {
         }
         options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
         if (exchange.isRetry) {
-            options.putHeader(HeaderNames.REPEAT, HeaderNames.TRUE);
+            options.putHeader(HeaderNames.MEMBER_RETRY, HeaderNames.TRUE);
         }
         RequestSpan span = exchange.span();
         if (span != null) {
@@ -118,9 +118,9 @@ final class EndToEndHeaders {
             options.putHeader(HeaderNames.FORWARDED_TWICE, HeaderNames.TRUE);
         } else {
             // The leader trusts these internal headers, so a client must not be able to set them.
-            options.getHeaders().remove(HeaderNames.LINK).remove(HeaderNames.WAITED_MILLIS);
+            options.getHeaders().remove(HeaderNames.INTERNAL_LINK).remove(HeaderNames.WAITED_MILLIS);
         }
-        if (!HttpLeaderForwarder.hasBody(request)) {
+        if (!HttpLeaderForwarder.shouldForwardBody(request)) {
             options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);
         }
         if (exchange.isWebSocketUpgrade) {

@@ -44,19 +44,19 @@ final class Http2Connection extends HttpConnectionState {
             // When a stream becomes BUSY, its client may not be authenticated yet.
             copyClientInfo(stream);
         }
-        enter(streams.isEmpty() ? Phase.IDLE : Phase.BUSY, now);
+        enterPhase(streams.isEmpty() ? Phase.IDLE : Phase.BUSY, now);
     }
 
     @Override
-    void addOverdue(HttpLimits limits, long now, Collection<HttpConnectionState> overdue) {
+    void collectIfTimedOutOrRevoked(HttpLimits limits, long now, Collection<HttpConnectionState> overdue) {
         // A client can end a stream whose request has not arrived completely.
         if (streams.removeIf(Stream::isClosed) && streams.isEmpty()) {
-            enter(Phase.IDLE, now);
+            enterPhase(Phase.IDLE, now);
         }
-        if (isOverdue(limits, now)) {
+        if (checkTimedOut(limits, now)) {
             overdue.add(this);
         }
-        streams.forEach(stream -> stream.addOverdue(limits, now, overdue));
+        streams.forEach(stream -> stream.collectIfTimedOutOrRevoked(limits, now, overdue));
     }
 
     private final class Stream extends HttpConnectionState {
@@ -78,8 +78,8 @@ final class Http2Connection extends HttpConnectionState {
         }
 
         @Override
-        void enter(Phase next, long now) {
-            super.enter(next, now);
+        void enterPhase(Phase next, long now) {
+            super.enterPhase(next, now);
             onStreamPhase(this, next, now);
         }
 
@@ -96,10 +96,10 @@ final class Http2Connection extends HttpConnectionState {
         @Override
         void onResponseEnded(Future<Void> sent) {
             if (!sent.isComplete()) {
-                enter(Phase.SENDING, System.nanoTime());
+                enterPhase(Phase.SENDING, System.nanoTime());
                 sent.onComplete(taken -> {
-                    if (isIn(Phase.SENDING)) {
-                        enter(Phase.IDLE, System.nanoTime());
+                    if (isInPhase(Phase.SENDING)) {
+                        enterPhase(Phase.IDLE, System.nanoTime());
                     }
                 });
             }
@@ -112,14 +112,14 @@ final class Http2Connection extends HttpConnectionState {
 
         @Override
         void close() {
-            if (refused) {
+            if (exceedsConnectionLimit) {
                 Http2Connection.this.close();
             } else if (!response.ended()) {
                 var _ = response.reset(CANCEL);
             } else if (!response.closed()) {
                 // After a complete reply, the client need not send the rest of its request (RFC 9113, section 8.1).
                 // Netty is called directly, because Vert.x does not reset a stream whose reply is still being sent.
-                long code = isIn(Phase.SENDING) ? CANCEL : NO_ERROR;
+                long code = isInPhase(Phase.SENDING) ? CANCEL : NO_ERROR;
                 ChannelHandlerContext context = VertxInternals.handlerContext(connection);
                 var _ = ((Http2ConnectionHandler) context.handler())
                         .resetStream(context, (int) response.streamId(), code, context.newPromise());

@@ -79,7 +79,7 @@ final class HttpAccessRecorder {
         // recorded.
         String path = entry == null || entry.route().isPublic() ? endpoint : exchange.path();
         boolean hasResponse = request.response().headWritten() || exchange.status() == SWITCHING_PROTOCOLS;
-        Traceparent traceparent = Traceparent.of(exchange.sentTraceparent());
+        Traceparent traceparent = Traceparent.of(exchange.clientTraceparent());
         RequestSpan span = exchange.span();
         // Geolocation headers are trusted only if a proxy or cluster member has reported the original sender.
         return new HttpRequestRecord(

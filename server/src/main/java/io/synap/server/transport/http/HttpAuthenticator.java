@@ -59,11 +59,11 @@ final class HttpAuthenticator {
             onSuccess.run();
             return;
         }
-        HttpLeaderForwarder.pause(exchange);
+        HttpLeaderForwarder.pauseReading(exchange);
         pending.whenComplete((identity, failure) -> loop.execute(() -> {
-            HttpLeaderForwarder.resume(exchange);
+            HttpLeaderForwarder.resumeReading(exchange);
             if (failure == null) {
-                exchange.identity(identity);
+                exchange.setIdentity(identity);
                 onSuccess.run();
             } else {
                 onFailure.accept(failure);
@@ -83,7 +83,7 @@ final class HttpAuthenticator {
 
     /** Sets the identity and returns null, or returns a future if a password must be verified first. */
     private @Nullable CompletionStage<ClientIdentity> identifyOrStartLogin(HttpServerExchange exchange) {
-        exchange.connection.readSender(exchange.request().headers());
+        exchange.connection.updateSenderFromHeaders(exchange.request().headers());
         ClientIdentity guest = authenticator.guest();
         ConnectionAuthState authState = exchange.connection.authState;
         // The guest identity is valid only if the server requires no login. Credentials are then ignored.
@@ -93,12 +93,12 @@ final class HttpAuthenticator {
             ClientIdentity identity =
                     token == null ? guest : verifier(exchange).bearer(token, exchange.clientAddress());
             authState.identity(identity);
-            exchange.identity(identity);
+            exchange.setIdentity(identity);
             return null;
         }
         ClientIdentity cached = authState.cachedIdentity(header);
         if (cached != null) {
-            exchange.identity(cached);
+            exchange.setIdentity(cached);
             return null;
         }
         if (exchange.request().headers().getAll(HeaderNames.AUTHORIZATION).size() > 1) {
@@ -133,7 +133,7 @@ final class HttpAuthenticator {
 
     private static void setIdentity(HttpServerExchange exchange, String header, ClientIdentity identity) {
         exchange.connection.authState.identity(identity, header);
-        exchange.identity(identity);
+        exchange.setIdentity(identity);
     }
 
     private @Nullable CompletionStage<ClientIdentity> authenticateBasic(HttpServerExchange exchange, String header) {
@@ -190,7 +190,7 @@ final class HttpAuthenticator {
         }
         String token = exchange.query().accessToken();
         if (token == null) {
-            token = subprotocolToken(exchange.header(HeaderNames.SOCKET_PROTOCOL));
+            token = subprotocolToken(exchange.header(HeaderNames.WEBSOCKET_PROTOCOL));
         }
         // A token consists of three dot-separated parts, which distinguishes it from an API key.
         if (token != null && token.chars().filter(c -> c == '.').count() != 2) {

@@ -36,8 +36,8 @@ public abstract class HttpCommandCall implements CommandCall {
 
     @Override
     public final void name(int position, NativeByteString target, String... names) {
-        if (firstVariable + position < exchange.pathParameters()) {
-            exchange.path(firstVariable + position, target);
+        if (firstVariable + position < exchange.pathVariableCount()) {
+            exchange.decodePathVariable(firstVariable + position, target);
         } else {
             payload().copyFirstPresent(target, names);
         }
@@ -45,11 +45,11 @@ public abstract class HttpCommandCall implements CommandCall {
 
     @Override
     public final long number(int position, String name) {
-        if (firstVariable + position >= exchange.pathParameters()) {
+        if (firstVariable + position >= exchange.pathVariableCount()) {
             return arguments().integer(name);
         }
         NativeByteString text = new NativeByteString();
-        exchange.path(firstVariable + position, text);
+        exchange.decodePathVariable(firstVariable + position, text);
         return text.integer(name);
     }
 
@@ -120,8 +120,8 @@ public abstract class HttpCommandCall implements CommandCall {
     }
 
     @Override
-    public final void missed() {
-        exchange.missed();
+    public final void markMiss() {
+        exchange.markMiss();
     }
 
     /**
@@ -132,7 +132,7 @@ public abstract class HttpCommandCall implements CommandCall {
         TrustedProxies.Sender sender = exchange.connection.sender();
         Object host =
                 sender == null || sender.host() == null ? exchange.request().authority() : sender.host();
-        return host == null ? "" : HttpLeaderForwarder.scheme(exchange) + "://" + host;
+        return host == null ? "" : HttpLeaderForwarder.originalClientScheme(exchange) + "://" + host;
     }
 
     @Override
@@ -152,7 +152,7 @@ public abstract class HttpCommandCall implements CommandCall {
 
     @Override
     public void respondAbsent(String message) {
-        exchange.missed();
+        exchange.markMiss();
         out().nullValue();
     }
 }

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * stale values.
  *
  * <p>The connection is always in one {@link Phase}, which determines its timeout. A periodic sweep collects timed-out
- * connections with {@link #addOverdue} and ends them with {@link #expire}. "Member" means another node of the cluster,
- * which forwards the requests of its own clients.
+ * connections with {@link #collectIfTimedOutOrRevoked} and ends them with {@link #terminate}. "Member" means another
+ * node of the cluster, which forwards the requests of its own clients.
  */
 class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     enum Phase {
@@ -51,7 +51,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     private final long openedNanos;
     final HttpConnection connection;
     /** Whether the connection exceeds the connection limit, so that it gets an error and is closed. */
-    final boolean refused;
+    final boolean exceedsConnectionLimit;
     /** Whether the connection uses TLS. */
     final boolean secure;
     /** The trusted proxies if the connection comes from one of them; otherwise null. */
@@ -67,7 +67,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     private Phase phase = Phase.FRESH;
 
     /** The time at which the current phase began or last made progress. Timeouts are measured from it. */
-    private long sinceNanos;
+    private long lastProgressNanos;
 
     private long requestCount;
     private @Nullable Runnable onBodyTimeout;
@@ -98,7 +98,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
             long id,
             HttpConnection connection,
             TrustedProxies trusted,
-            boolean refused,
+            boolean exceedsConnectionLimit,
             long now,
             ClientIdentity guest) {
         this.authState =
@@ -107,10 +107,10 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         this.id = id;
         this.openedNanos = now;
         this.connection = connection;
-        this.refused = refused;
+        this.exceedsConnectionLimit = exceedsConnectionLimit;
         this.secure = connection.isSsl();
         this.proxies = trusted.isTrusted(connection.remoteAddress()) ? trusted : null;
-        this.sinceNanos = now;
+        this.lastProgressNanos = now;
     }
 
     /**
@@ -123,10 +123,10 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         this.id = parent.id;
         this.openedNanos = parent.openedNanos;
         this.connection = parent.connection;
-        this.refused = parent.refused;
+        this.exceedsConnectionLimit = parent.exceedsConnectionLimit;
         this.secure = parent.secure;
         this.proxies = parent.proxies;
-        this.sinceNanos = parent.sinceNanos;
+        this.lastProgressNanos = parent.lastProgressNanos;
     }
 
     /**
@@ -155,7 +155,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
      *
      * @throws SynapException MALFORMED if the headers are ambiguous
      */
-    void readSender(MultiMap headers) {
+    void updateSenderFromHeaders(MultiMap headers) {
         // A member reports the client's address directly, so there are no proxy addresses to skip.
         TrustedProxies trusted = fromMember ? TrustedProxies.NONE : proxies;
         if (trusted != null) {
@@ -279,17 +279,17 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     /** Called when the headers of a request have been read. */
     void onRequest(long now) {
         requestCount++;
-        enter(Phase.BUSY, now);
+        enterPhase(Phase.BUSY, now);
     }
 
-    final long requests() {
+    final long requestCount() {
         return requestCount;
     }
 
     /** Called when the request with this number has its response. The next request may already have arrived. */
     final void onResponse(long number, long now) {
         if (number == requestCount) {
-            enter(Phase.IDLE, now);
+            enterPhase(Phase.IDLE, now);
         }
     }
 
@@ -321,7 +321,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         fields.put("addr", address());
         fields.put("user", user());
         fields.put("age", (now - openedNanos) / 1_000_000_000);
-        fields.put("idle", Math.max(0, now - sinceNanos) / 1_000_000_000);
+        fields.put("idle", Math.max(0, now - lastProgressNanos) / 1_000_000_000);
         fields.put("requests", requestCount);
         String route = eventStreamRoute;
         if (route != null) {
@@ -337,7 +337,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
      */
     void beginEventStream(String template) {
         eventStreamRoute = template;
-        enter(Phase.LIVE, System.nanoTime());
+        enterPhase(Phase.LIVE, System.nanoTime());
     }
 
     /**
@@ -347,13 +347,13 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
      */
     void beginBody(long now, Runnable onTimeout) {
         onBodyTimeout = onTimeout;
-        enter(Phase.BODY, now);
+        enterPhase(Phase.BODY, now);
     }
 
     /** Watches a response that is relayed from another server, and aborts it if the client stops reading. */
     final void watchRelayedResponse(HttpServerRequest request) {
         relayedRequest = request;
-        sinceNanos = System.nanoTime();
+        lastProgressNanos = System.nanoTime();
     }
 
     /**
@@ -367,13 +367,13 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         }
         if (response.bytesWritten() != relayedBytes || !response.writeQueueFull()) {
             relayedBytes = response.bytesWritten();
-            sinceNanos = now;
+            lastProgressNanos = now;
         }
         return true;
     }
 
     /** Ends a connection that has timed out or whose client's permissions have changed. */
-    void expire() {
+    void terminate() {
         Runnable timeoutHandler = onBodyTimeout;
         if (phase == Phase.BODY && timeoutHandler != null) {
             timeoutHandler.run();
@@ -384,12 +384,12 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         }
     }
 
-    final boolean isIn(Phase other) {
+    final boolean isInPhase(Phase other) {
         return phase == other;
     }
 
     /** Enters a phase, or records progress in it. */
-    void enter(Phase next, long now) {
+    void enterPhase(Phase next, long now) {
         phase = next;
         if (next == Phase.IDLE) {
             clearRequestState();
@@ -402,24 +402,24 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
                 });
             }
         }
-        sinceNanos = now;
+        lastProgressNanos = now;
     }
 
     /**
      * Adds this connection to {@code overdue} if it has timed out, or if its client's permissions have changed during
      * the request.
      */
-    void addOverdue(HttpLimits limits, long now, Collection<HttpConnectionState> overdue) {
+    void collectIfTimedOutOrRevoked(HttpLimits limits, long now, Collection<HttpConnectionState> overdue) {
         // A forwarded request is left to the leader, which learns of permission changes first.
         boolean permissionsChanged = !isForwarded && !changesAccounts && authState.pollPermissionsChanged();
-        if (isOverdue(limits, now) || (permissionsChanged && (phase == Phase.LIVE || phase == Phase.BUSY))) {
+        if (checkTimedOut(limits, now) || (permissionsChanged && (phase == Phase.LIVE || phase == Phase.BUSY))) {
             overdue.add(this);
         }
     }
 
-    final boolean isOverdue(HttpLimits limits, long now) {
+    final boolean checkTimedOut(HttpLimits limits, long now) {
         Phase effectivePhase = trackRelayProgress(now) ? Phase.SENDING : phase;
-        long millis = (now - sinceNanos) / 1_000_000;
+        long millis = (now - lastProgressNanos) / 1_000_000;
         return switch (effectivePhase) {
             case FRESH -> millis > limits.headerTimeoutMillis();
             case IDLE, SENDING -> limits.idleTimeoutMillis() > 0 && millis > limits.idleTimeoutMillis();

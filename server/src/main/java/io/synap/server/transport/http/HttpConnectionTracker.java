@@ -137,9 +137,9 @@ final class HttpConnectionTracker {
     void sweep(long now) {
         List<HttpConnectionState> overdue = new ArrayList<>();
         for (HttpConnectionState state : states.values()) {
-            state.addOverdue(limits, now, overdue);
+            state.collectIfTimedOutOrRevoked(limits, now, overdue);
         }
-        overdue.forEach(HttpConnectionState::expire);
+        overdue.forEach(HttpConnectionState::terminate);
     }
 
     /**

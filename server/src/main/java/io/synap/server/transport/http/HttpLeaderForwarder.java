@@ -135,13 +135,13 @@ final class HttpLeaderForwarder {
      * @param localHandler executes the request if this node has become the leader
      */
     void forwardToLeader(HttpServerExchange exchange, Consumer<HttpServerExchange> localHandler) {
-        pause(exchange);
+        pauseReading(exchange);
         markForwarded(exchange);
-        router.findLeader(new RetryableRequest() {
+        router.routeToLeader(new RetryableRequest() {
             @Override
             public void executeLocally() {
                 if (!abandonIfClosed(exchange)) {
-                    resume(exchange);
+                    resumeReading(exchange);
                     runLocally(exchange, localHandler);
                 }
             }
@@ -149,7 +149,7 @@ final class HttpLeaderForwarder {
             @Override
             public void onLeaderTimeout() {
                 if (!abandonIfClosed(exchange)) {
-                    refuse(exchange, ErrorCode.NO_LEADER);
+                    sendError(exchange, ErrorCode.NO_LEADER);
                 }
             }
 
@@ -166,7 +166,7 @@ final class HttpLeaderForwarder {
                     retry.run();
                 } else {
                     Runnable resend = () -> resend(exchange, ShardGroupTopology.LEADER, retry);
-                    open(
+                    acquireTicketAndSend(
                             exchange,
                             leader,
                             leaderRequestOptions(exchange, leader),
@@ -191,7 +191,7 @@ final class HttpLeaderForwarder {
             return false;
         }
         markForwarded(exchange);
-        router.findLeader(shard, new RetryableRequest() {
+        router.routeToLeader(shard, new RetryableRequest() {
             @Override
             public void executeLocally() {
                 // Runs in a separate task, because the handler may be the caller.
@@ -211,7 +211,7 @@ final class HttpLeaderForwarder {
 
             private void fail(ErrorCode code) {
                 if (!abandonIfClosed(exchange)) {
-                    refuse(exchange, code);
+                    sendError(exchange, code);
                 }
             }
 
@@ -222,7 +222,7 @@ final class HttpLeaderForwarder {
                             leaderRequestOptions(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, hops + "+");
                     // The count of hops between members restarts in the next shard group.
                     options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
-                    open(
+                    acquireTicketAndSend(
                             exchange,
                             leader,
                             options,
@@ -248,7 +248,7 @@ final class HttpLeaderForwarder {
          */
         void resend(HttpServerExchange exchange, int shard, Runnable retry) {
             if (exchange.dispatcher.routing.mayLongPoll(exchange) && timeoutRestarts++ < TIMEOUT_RESTARTS_MAX) {
-                router.findLeader(shard, this);
+                router.routeToLeader(shard, this);
             } else {
                 retry.run();
             }
@@ -261,7 +261,7 @@ final class HttpLeaderForwarder {
      * @param retry looks for the leader again if nothing was sent yet
      * @param resend repeats a request that was sent but whose response was lost
      */
-    private void open(
+    private void acquireTicketAndSend(
             HttpServerExchange exchange,
             Server leader,
             RequestOptions options,
@@ -271,7 +271,7 @@ final class HttpLeaderForwarder {
         Consumer<Ticket> sendWithTicket = ticket -> {
             EndToEndHeaders.putTicket(options, ticket);
             if (exchange.isWebSocketUpgrade) {
-                tunnel(exchange, leader, ticket, options, retry);
+                connectTunnel(exchange, leader, ticket, options, retry);
             } else {
                 LeaderRouter.openWithTimeout(
                         openRequest(options),
@@ -294,13 +294,13 @@ final class HttpLeaderForwarder {
     }
 
     /** A request's time so far on this node and on others, which counts towards its client's timeout. */
-    static long waitedMillis(HttpServerExchange exchange) {
+    static long totalElapsedMillis(HttpServerExchange exchange) {
         String waited = exchange.connection.isFromMember() ? exchange.header(HeaderNames.WAITED_MILLIS) : null;
         long localMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
         return waited == null ? localMillis : localMillis + Long.parseLong(waited);
     }
 
-    private void tunnel(
+    private void connectTunnel(
             HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, Runnable retry) {
         router.connect(
                 leader,
@@ -341,35 +341,35 @@ final class HttpLeaderForwarder {
     }
 
     /** Resumes reading the request unless it has ended, because HTTP/2 does not allow resuming an ended request. */
-    static void resume(HttpServerExchange exchange) {
+    static void resumeReading(HttpServerExchange exchange) {
         if (!exchange.request().isEnded()) {
             exchange.request().resume();
         }
     }
 
-    static void pause(HttpServerExchange exchange) {
+    static void pauseReading(HttpServerExchange exchange) {
         if (!exchange.request().isEnded()) {
             exchange.request().pause();
         }
     }
 
-    private void refuse(HttpServerExchange exchange, ErrorCode code) {
-        resume(exchange);
+    private void sendError(HttpServerExchange exchange, ErrorCode code) {
+        resumeReading(exchange);
         exchange.fail(code, code.message());
         responseWriter.send(exchange);
     }
 
     private RequestOptions leaderRequestOptions(HttpServerExchange exchange, Server leader) {
         return EndToEndHeaders.toLeader(exchange, leader, tls.clientOptions(), responseWriter.recorder)
-                .putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
+                .putHeader(HeaderNames.WAITED_MILLIS, Long.toString(totalElapsedMillis(exchange)));
     }
 
     /** Returns whether the request's body is forwarded. The body of a GET or HEAD request is dropped. */
-    static boolean hasBody(HttpServerRequest request) {
+    static boolean shouldForwardBody(HttpServerRequest request) {
         return !request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD);
     }
 
-    static String scheme(HttpServerExchange exchange) {
+    static String originalClientScheme(HttpServerExchange exchange) {
         TrustedProxies.Sender sender = exchange.connection.sender();
         if (sender != null && sender.scheme() != null) {
             return sender.scheme();
@@ -425,14 +425,14 @@ final class HttpLeaderForwarder {
                             responseWriter.onForwarded(exchange);
                         },
                         failure -> {
-                            boolean wasOpen = router.removeInFlight(cancel);
+                            boolean wasInFlight = router.removeInFlight(cancel);
                             LOG.debug("the leader has not answered", failure);
                             // Cancels the leader request. After a failed write to the client, the rest of the response
                             // would otherwise be read and dropped.
                             cancel.run();
                             if (!clientResponse.closed()) {
                                 onResponseLost(exchange, failure, resend);
-                            } else if (wasOpen) {
+                            } else if (wasInFlight) {
                                 responseWriter.abandon(exchange);
                             }
                         });
@@ -448,11 +448,11 @@ final class HttpLeaderForwarder {
         }
         // Clears the headers of a leader response whose body did not arrive.
         exchange.request().response().headers().clear();
-        exchange.status(200);
+        exchange.setStatus(200);
         if (exchange.dispatcher.routing.prepareRetry(exchange)) {
             resend.run();
         } else {
-            refuse(exchange, failure instanceof SynapException error ? error.code() : ErrorCode.LEADER_LOST);
+            sendError(exchange, failure instanceof SynapException error ? error.code() : ErrorCode.LEADER_LOST);
         }
     }
 
@@ -460,8 +460,8 @@ final class HttpLeaderForwarder {
     private static Future<HttpClientResponse> streamBody(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
         HttpServerRequest clientRequest = exchange.request();
         HttpConnectionCloser.sendContinue(exchange);
-        if (!hasBody(clientRequest)) {
-            resume(exchange);
+        if (!shouldForwardBody(clientRequest)) {
+            resumeReading(exchange);
             return leaderRequest.send();
         }
         leaderRequest.setChunked(!leaderRequest.headers().contains(HeaderNames.CONTENT_LENGTH));
@@ -490,7 +490,7 @@ final class HttpLeaderForwarder {
             return Future.failedFuture(new SynapException(ErrorCode.NO_LEADER));
         }
         exchange.loginAudit = null;
-        exchange.status(leaderResponse.statusCode());
+        exchange.setStatus(leaderResponse.statusCode());
         if (exchange.request() instanceof GrpcCall call) {
             return call.reply(leaderResponse);
         }
@@ -537,7 +537,7 @@ final class HttpLeaderForwarder {
         exchange.loginAudit = null;
         TcpTunnel tunnel = new TcpTunnel(socket);
         tunnel.send(Unpooled.copiedBuffer(head.append("\r\n"), StandardCharsets.ISO_8859_1));
-        ProtocolUpgrade upgrade = exchange.upgrade();
+        ProtocolUpgrade upgrade = exchange.createProtocolUpgrade();
         TunnelClientListEntry listEntry = new TunnelClientListEntry(tunnel, upgrade);
         Runnable cancel = () -> {
             ticket.revoke();

@@ -39,14 +39,14 @@ record HttpMemberRouting(DataNode node) {
         if (!LeaderForwardingPolicy.servesOwnClients(node) || exchange.connection.isFromMember()) {
             return false;
         }
-        MemberLinks links = Objects.requireNonNull(node.leadership()).links();
-        if (!exchange.hasFence() && links.isCutOff() && links.toLeader() != null) {
+        MemberLinks links = Objects.requireNonNull(node.leaderTracker()).links();
+        if (!exchange.hasReadFence() && links.isCutOff() && links.toLeader() != null) {
             // This follower is connected to the leader but lags far behind it, so the request is forwarded.
             return false;
         }
         HttpRoute route = exchange.route().select(exchange);
         boolean subscribes =
-                route.spec().has(CommandTrait.ON_MEMBER) && route.media().contains(HeaderNames.EVENTS.toString());
+                route.spec().has(CommandTrait.ON_MEMBER) && route.media().contains(HeaderNames.EVENT_STREAM.toString());
         return exchange.isWebSocketUpgrade || subscribes || LeaderForwardingPolicy.isMemberRead(node, route.spec());
     }
 
@@ -67,7 +67,7 @@ record HttpMemberRouting(DataNode node) {
      * Concurrent HTTP requests have no order to preserve.
      */
     boolean prepareRetry(HttpServerExchange exchange) {
-        if (!HttpLeaderForwarder.hasBody(exchange.request())) {
+        if (!HttpLeaderForwarder.shouldForwardBody(exchange.request())) {
             return isRead(exchange.route().spec());
         }
         if (!buffersBody(exchange) || exchange.body().length == 0) {
@@ -103,7 +103,7 @@ record HttpMemberRouting(DataNode node) {
         }
         try {
             CommandRegistry.Entry command = commandOf(exchange, JsonObjectReader.of(exchange.json()));
-            return command != null && command.spec().waits();
+            return command != null && command.spec().mayBlock();
         } catch (SynapException e) {
             // A malformed request does not wait. The leader reports the parse error.
             return false;

@@ -53,7 +53,7 @@ final class HttpMemberSessions {
                 .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                 .setKeepAliveTimeout(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
         this.client = HttpClientFactory.create(context.owner(), options, new PoolOptions());
-        leadership.sessionClient().useHttp(LeaderRouter.heartbeatsOn(context, this::sendHeartbeat));
+        leadership.sessionClient().setHttpTransport(LeaderRouter.heartbeatTransportOn(context, this::sendHeartbeat));
     }
 
     /** Whether the leader has refused a ticket or a heartbeat, and has executed nothing of that request. */
@@ -85,7 +85,7 @@ final class HttpMemberSessions {
 
     /** Answers a heartbeat, or refuses a request whose ticket is not valid. Returns false for a request that is to be executed. */
     boolean intercept(HttpServerRequest request) {
-        String token = request.getHeader(HeaderNames.MEMBER);
+        String token = request.getHeader(HeaderNames.MEMBER_TOKEN);
         if (token == null) {
             return false;
         }

@@ -55,7 +55,7 @@ final class HttpRequestDispatcher {
     /** Larger JSON bodies are parsed by a worker thread, because that takes milliseconds. */
     static final int PARSED_INLINE_BYTES_MAX = 256 * 1024;
     /** The cache TTL of a CORS preflight response. */
-    private static final String PREFLIGHT_SECONDS = "7200";
+    private static final String PREFLIGHT_MAX_AGE_SECONDS = "7200";
 
     private final Vertx vertx;
     private final CommandExecutor commands;
@@ -118,14 +118,14 @@ final class HttpRequestDispatcher {
         HttpServerRequest request = exchange.request();
         out.clear();
         HttpConnectionCloser.beforeRequest(exchange);
-        if (exchange.connection.isFromMember() && isUpgrade(exchange, request.method())) {
+        if (exchange.connection.isFromMember() && isWebSocketUpgrade(exchange, request.method())) {
             // The other member tunnels the client's whole connection, so it must not carry further requests if the
             // upgrade is refused.
             closeWhenSent(exchange);
         }
-        ErrorCode tooLong = InvalidRequestClassifier.checkSizeLimits(request, limits);
-        if (tooLong != null) {
-            exchange.fail(tooLong, tooLong.message());
+        ErrorCode sizeError = InvalidRequestClassifier.checkSizeLimits(request, limits);
+        if (sizeError != null) {
+            exchange.fail(sizeError, sizeError.message());
             responseWriter.send(exchange);
             return;
         }
@@ -154,28 +154,30 @@ final class HttpRequestDispatcher {
                 exchange.origin = exchange.header(HeaderNames.ORIGIN) == null
                         ? null
                         : checkOrigin(exchange, /* isPublic= */ false, /* isWrite= */ false);
-                refuse(exchange, authFailure);
-            } else if (!admit(exchange, exchange.request().method())) {
+                sendError(exchange, authFailure);
+            } else if (!routeAndValidate(exchange, exchange.request().method())) {
                 responseWriter.send(exchange);
-            } else if (isForLeader(exchange)) {
+            } else if (requiresLeader(exchange)) {
                 if (routing.servesLocally(exchange)) {
-                    executeAfterFence(exchange);
+                    executeAfterReadFence(exchange);
                 } else if (authFailure == null
                         && routing.buffersBody(exchange)
                         && !exchange.connection.isFromMember()) {
                     // Buffers the body first, so that it can be resent after a failover. The request is forwarded once
                     // the body has arrived.
-                    execute(exchange);
+                    readBodyAndRunHandler(exchange);
                 } else {
-                    forwarder.forwardToLeader(exchange, authFailure == null ? this::execute : this::reauthenticate);
+                    forwarder.forwardToLeader(
+                            exchange,
+                            authFailure == null ? this::readBodyAndRunHandler : this::reauthenticateAndExecute);
                 }
             } else if (authFailure != null) {
-                refuse(exchange, authFailure);
+                sendError(exchange, authFailure);
             } else {
-                execute(exchange);
+                readBodyAndRunHandler(exchange);
             }
         } catch (RuntimeException error) {
-            refuse(exchange, error);
+            sendError(exchange, error);
         }
     }
 
@@ -184,11 +186,12 @@ final class HttpRequestDispatcher {
      * authenticates again, because those writes can add or revoke credentials. Requests with wrong credentials go to
      * the leader, which counts failed attempts.
      */
-    private void executeAfterFence(HttpServerExchange exchange) {
-        HttpLeaderForwarder.pause(exchange);
+    private void executeAfterReadFence(HttpServerExchange exchange) {
+        HttpLeaderForwarder.pauseReading(exchange);
         // The flag keeps a permission change from closing the connection during the wait.
         exchange.connection.setForwarded(true);
-        var _ = exchange.fence(Objects.requireNonNull(node.leadership()).links())
+        var _ = exchange.getOrStartReadFence(
+                        Objects.requireNonNull(node.leaderTracker()).links())
                 .whenCompleteAsync(
                         (_, failure) -> {
                             if (exchange.isClientDisconnected()) {
@@ -197,36 +200,36 @@ final class HttpRequestDispatcher {
                             }
                             exchange.connection.setForwarded(false);
                             var _ = exchange.authState().pollPermissionsChanged();
-                            HttpLeaderForwarder.resume(exchange);
+                            HttpLeaderForwarder.resumeReading(exchange);
                             if (failure != null) {
-                                refuse(exchange, failure);
+                                sendError(exchange, failure);
                             } else {
                                 authenticator.identify(
                                         exchange,
-                                        () -> execute(exchange),
-                                        _ -> forwarder.forwardToLeader(exchange, this::reauthenticate));
+                                        () -> readBodyAndRunHandler(exchange),
+                                        _ -> forwarder.forwardToLeader(exchange, this::reauthenticateAndExecute));
                             }
                         },
                         executor);
     }
 
     /** Authenticates again after this node has become the leader, and therefore has all accounts. */
-    private void reauthenticate(HttpServerExchange exchange) {
-        authenticator.identify(exchange, () -> execute(exchange), error -> refuse(exchange, error));
+    private void reauthenticateAndExecute(HttpServerExchange exchange) {
+        authenticator.identify(exchange, () -> readBodyAndRunHandler(exchange), error -> sendError(exchange, error));
     }
 
-    private void refuse(HttpServerExchange exchange, Throwable reason) {
+    private void sendError(HttpServerExchange exchange, Throwable reason) {
         ReplyScheduler.fail(exchange, reason);
         responseWriter.send(exchange);
     }
 
-    private boolean isForLeader(HttpServerExchange exchange) {
+    private boolean requiresLeader(HttpServerExchange exchange) {
         return LeaderForwardingPolicy.mustForward(
                 node, Objects.requireNonNull(exchange.entry).command(), exchange);
     }
 
     /** Executes a request on this node. */
-    private void execute(HttpServerExchange exchange) {
+    private void readBodyAndRunHandler(HttpServerExchange exchange) {
         try {
             if (exchange.route().body() == CommandRoute.Body.NONE) {
                 runHandler(exchange);
@@ -237,7 +240,7 @@ final class HttpRequestDispatcher {
                 readBody(exchange, exchange.route());
             }
         } catch (RuntimeException error) {
-            refuse(exchange, error);
+            sendError(exchange, error);
         }
     }
 
@@ -247,7 +250,7 @@ final class HttpRequestDispatcher {
         HttpServerExchange exchange = createExchange(request, connections.stateOf(request), new JsonResultEncoder(256));
         ErrorCode code = InvalidRequestClassifier.codeOf(request);
         exchange.fail(code, code.message());
-        exchange.replyHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+        exchange.addResponseHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
         responseWriter.send(exchange);
         exchange.closeConnection();
     }
@@ -255,15 +258,16 @@ final class HttpRequestDispatcher {
     private HttpServerExchange createExchange(
             HttpServerRequest request, HttpConnectionState connection, JsonResultEncoder output) {
         HttpServerExchange exchange = new HttpServerExchange(this, request, connection, output);
-        commands.trace(exchange);
+        commands.startSpanIfTraced(exchange);
         connection.onRequest(exchange.startNanos());
         if (connection.encoder != null) {
             connection.encoder.beginRequest(exchange.isHead());
         }
-        exchange.requestNumber = connection.requests();
-        LeaderTracker leadership = node.leadership();
-        connection.setFromMember(leadership != null && leadership.isValidToken(request.getHeader(HeaderNames.MEMBER)));
-        exchange.requestId(requestIds.accept(request.getHeader(HeaderNames.REQUEST_ID)));
+        exchange.requestNumber = connection.requestCount();
+        LeaderTracker leadership = node.leaderTracker();
+        connection.setFromMember(
+                leadership != null && leadership.isValidToken(request.getHeader(HeaderNames.MEMBER_TOKEN)));
+        exchange.setRequestId(requestIds.accept(request.getHeader(HeaderNames.REQUEST_ID)));
         return exchange;
     }
 
@@ -271,8 +275,8 @@ final class HttpRequestDispatcher {
      * Finds the route and validates the request. Returns false if the response is already set, so that no handler must
      * run.
      */
-    private boolean admit(HttpServerExchange exchange, HttpMethod method) {
-        if (exchange.connection.refused) {
+    private boolean routeAndValidate(HttpServerExchange exchange, HttpMethod method) {
+        if (exchange.connection.exceedsConnectionLimit) {
             exchange.fail(ErrorCode.TOO_MANY_CONNECTIONS, ErrorCode.TOO_MANY_CONNECTIONS.message());
             closeWhenSent(exchange);
             return false;
@@ -284,7 +288,7 @@ final class HttpRequestDispatcher {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "Transfer-Encoding may be chunked only");
         }
         HttpRouter.Entry upgradeEntry =
-                isUpgrade(exchange, method) ? upgradeRoutes.find(HttpMethod.GET, exchange) : null;
+                isWebSocketUpgrade(exchange, method) ? upgradeRoutes.find(HttpMethod.GET, exchange) : null;
         boolean isHead = method.equals(HttpMethod.HEAD);
         boolean isRead = isHead || method.equals(HttpMethod.GET);
         HttpRouter.Entry entry =
@@ -312,7 +316,7 @@ final class HttpRequestDispatcher {
         HttpRoute route = entry.route();
         // HEAD must have no side effects, so the handler of a GET route that changes data does not run.
         if (isHead && route.isMutating()) {
-            exchange.contentType(route.media().getFirst());
+            exchange.setContentType(route.media().getFirst());
             return false;
         }
         if (exchange.request().query() != null) {
@@ -340,7 +344,7 @@ final class HttpRequestDispatcher {
             var _ = origins.checkHost(exchange.request(), exchange.connection.sender());
             return null;
         }
-        return origins.check(exchange.request(), exchange.connection.sender(), !isWrite);
+        return origins.checkHostAndOrigin(exchange.request(), exchange.connection.sender(), !isWrite);
     }
 
     /**
@@ -352,17 +356,17 @@ final class HttpRequestDispatcher {
         if (requestedMethod == null || !method.equals(HttpMethod.OPTIONS)) {
             return false;
         }
-        exchange.status(204)
-                .replyHeader(HeaderNames.ALLOW_METHODS, requestedMethod)
-                .replyHeader(HeaderNames.MAX_AGE, PREFLIGHT_SECONDS);
+        exchange.setStatus(204)
+                .addResponseHeader(HeaderNames.ALLOW_METHODS, requestedMethod)
+                .addResponseHeader(HeaderNames.CORS_MAX_AGE, PREFLIGHT_MAX_AGE_SECONDS);
         String headers = exchange.header(HeaderNames.REQUEST_HEADERS);
         if (headers != null) {
-            exchange.replyHeader(HeaderNames.ALLOW_HEADERS, headers);
+            exchange.addResponseHeader(HeaderNames.ALLOW_HEADERS, headers);
         }
         return true;
     }
 
-    private static boolean isUpgrade(HttpServerExchange exchange, HttpMethod method) {
+    private static boolean isWebSocketUpgrade(HttpServerExchange exchange, HttpMethod method) {
         String upgrade = exchange.header(HeaderNames.UPGRADE);
         return upgrade != null
                 && method.equals(HttpMethod.GET)
@@ -376,7 +380,7 @@ final class HttpRequestDispatcher {
 
     private void respondUnrouted(HttpServerExchange exchange, HttpMethod method) {
         if (exchange.path().equals("*") && method.equals(HttpMethod.OPTIONS)) {
-            exchange.status(204);
+            exchange.setStatus(204);
             return;
         }
         Set<String> methods = routes.methodsAt(exchange.path());
@@ -388,8 +392,8 @@ final class HttpRequestDispatcher {
         if (exchange.path().startsWith("/opentelemetry.proto.")) {
             String hint = GrpcPortHint.report(exchange.connection.address());
             exchange.fail(ErrorCode.ROUTE_NOT_FOUND, hint);
-            exchange.replyHeader("grpc-status", Integer.toString(GrpcStatus.UNIMPLEMENTED.code))
-                    .replyHeader("grpc-message", hint);
+            exchange.addResponseHeader("grpc-status", Integer.toString(GrpcStatus.UNIMPLEMENTED.code))
+                    .addResponseHeader("grpc-message", hint);
             return;
         }
         if (methods.isEmpty()) {
@@ -398,11 +402,11 @@ final class HttpRequestDispatcher {
         }
         String allow = String.join(", ", methods);
         if (method.equals(HttpMethod.OPTIONS)) {
-            exchange.status(204);
+            exchange.setStatus(204);
         } else {
             exchange.fail(ErrorCode.METHOD_NOT_ALLOWED, "the path supports " + allow);
         }
-        exchange.replyHeader(HeaderNames.ALLOW, allow);
+        exchange.addResponseHeader(HeaderNames.ALLOW, allow);
     }
 
     private void readBody(HttpServerExchange exchange, HttpRoute route) {
@@ -453,7 +457,7 @@ final class HttpRequestDispatcher {
     }
 
     private void onBodyRead(HttpServerExchange exchange, byte[] body) {
-        exchange.connection.enter(HttpConnectionState.Phase.BUSY, System.nanoTime());
+        exchange.connection.enterPhase(HttpConnectionState.Phase.BUSY, System.nanoTime());
         exchange.body.setContent(body);
         if (body.length <= PARSED_INLINE_BYTES_MAX || !isReadAsJson(exchange)) {
             runHandler(exchange);
@@ -467,7 +471,7 @@ final class HttpRequestDispatcher {
                         },
                         error -> {
                             out.clear();
-                            refuse(exchange, error);
+                            sendError(exchange, error);
                         });
     }
 
@@ -483,7 +487,7 @@ final class HttpRequestDispatcher {
      * Sends the response once the write-ahead log is durable up to the given position, or immediately if the position
      * is 0.
      */
-    void send(HttpServerExchange exchange, long position) {
+    void convertAndSendWhenDurable(HttpServerExchange exchange, long position) {
         // The handler's result may first need converting: by the route's own transformation, or to the canonical field
         // names of the REST API.
         ResultTransformingCall call = exchange.transformingCall;
@@ -498,17 +502,17 @@ final class HttpRequestDispatcher {
 
     private void sendWhenDurable(HttpServerExchange exchange, long position) {
         if (position == 0) {
-            reply(exchange);
+            sendImmediately(exchange);
             return;
         }
         Runnable releaseBudget = responseWriter.detachResponse(exchange);
         commands.syncBarrier().await(position, () -> {
             releaseBudget.run();
-            reply(exchange);
+            sendImmediately(exchange);
         });
     }
 
-    private void reply(HttpServerExchange exchange) {
+    private void sendImmediately(HttpServerExchange exchange) {
         if (exchange.body.isArriving()) {
             responseWriter.sendBeforeBodyEnds(exchange);
         } else {
@@ -520,7 +524,7 @@ final class HttpRequestDispatcher {
      * Forwards a request to the Raft group that serves the shard. Returns false if the request has reached the hop
      * limit, or if a part of its response was sent.
      */
-    boolean forward(HttpServerExchange exchange, int shard) {
+    boolean forwardToShardOwner(HttpServerExchange exchange, int shard) {
         return forwarder.forward(exchange, shard, this::runHandler);
     }
 
@@ -528,11 +532,11 @@ final class HttpRequestDispatcher {
      * Creates the handle for a WebSocket upgrade. In a cluster, it keeps the client's scheme and credentials for
      * forwarding its commands.
      */
-    ProtocolUpgrade upgrade(HttpServerExchange exchange) {
-        ShardGroupConnector.ForwardedClient forwardedClient = node.leadership() == null
+    ProtocolUpgrade createProtocolUpgrade(HttpServerExchange exchange) {
+        ShardGroupConnector.ForwardedClient forwardedClient = node.leaderTracker() == null
                 ? null
                 : new ShardGroupConnector.ForwardedClient(
-                        HttpLeaderForwarder.scheme(exchange), authenticator.authorization(exchange));
+                        HttpLeaderForwarder.originalClientScheme(exchange), authenticator.authorization(exchange));
         return new ProtocolUpgrade(connections, exchange, forwardedClient);
     }
 

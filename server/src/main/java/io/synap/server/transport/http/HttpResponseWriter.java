@@ -68,15 +68,15 @@ final class HttpResponseWriter {
     /** Writes the access records; null if the server does not record its requests. */
     final @Nullable HttpAccessRecorder recorder;
 
-    private CharSequence date = "";
-    private long dateSeconds;
+    private CharSequence cachedHttpDate = "";
+    private long cachedDateEpochSeconds;
 
     /** @param gzipBytesMin the size from which replies are compressed; 0 for never */
     HttpResponseWriter(Context context, int gzipBytesMin, HttpMetrics metrics, @Nullable AccessRecordSink records) {
         this.recorder = records == null ? null : new HttpAccessRecorder(records);
         this.context = context;
         this.gzipBytesMin = gzipBytesMin;
-        this.unmatchedRouteMetrics = metrics.route("ANY", PendingReply.UNKNOWN);
+        this.unmatchedRouteMetrics = metrics.route("ANY", PendingReply.UNKNOWN_COMMAND_LABEL);
     }
 
     /**
@@ -133,17 +133,17 @@ final class HttpResponseWriter {
                 && RequestHeapBudget.GLOBAL.tryReserveMore(estimateHeapBytes(body))) {
             sendCompressed(exchange, body, response);
         } else {
-            end(exchange, body, response);
+            writeBodyAndEnd(exchange, body, response);
         }
     }
 
     private void sendGrpc(HttpServerExchange exchange, GrpcCall call) {
         MultiMap headers = HttpHeaders.headers().add(HeaderNames.CONTENT_TYPE, exchange.contentType());
-        setAll(exchange.headers(), headers);
+        setHeaders(exchange.responseHeaders(), headers);
         addRateLimitHeaders(exchange, headers);
         Buffer body = exchange.preparedBody == null ? exchange.out().toBuffer() : exchange.preparedBody;
         Future<Void> sent = call.reply(exchange.status(), headers, body);
-        finish(exchange, body.length());
+        releaseAndRecordCompletion(exchange, body.length());
         exchange.connection.onResponseEnded(sent);
     }
 
@@ -169,9 +169,12 @@ final class HttpResponseWriter {
     private void endStream(HttpServerExchange exchange, HttpServerResponse response) {
         if (exchange.hasFailed()) {
             exchange.connection.abort(exchange.request().version());
-            finish(exchange, 0);
+            releaseAndRecordCompletion(exchange, 0);
         } else {
-            end(exchange, exchange.preparedBody == null ? exchange.out().toBuffer() : exchange.preparedBody, response);
+            writeBodyAndEnd(
+                    exchange,
+                    exchange.preparedBody == null ? exchange.out().toBuffer() : exchange.preparedBody,
+                    response);
         }
     }
 
@@ -191,15 +194,15 @@ final class HttpResponseWriter {
                             }
                             response.putHeader(HeaderNames.CONTENT_ENCODING, HeaderNames.GZIP);
                             response.putHeader(HeaderNames.VARY, HeaderNames.VARY_ORIGIN_AND_ENCODING);
-                            end(exchange, compressed, response);
+                            writeBodyAndEnd(exchange, compressed, response);
                         },
                         failure -> {
                             LOG.error("a reply could not be compressed", failure);
-                            end(exchange, plain, response);
+                            writeBodyAndEnd(exchange, plain, response);
                         });
     }
 
-    private void end(HttpServerExchange exchange, Buffer body, HttpServerResponse response) {
+    private void writeBodyAndEnd(HttpServerExchange exchange, Buffer body, HttpServerResponse response) {
         boolean head = exchange.request().method().equals(HttpMethod.HEAD);
         // The length must equal that of GET (RFC 9110, section 8.6). It is known only if the handler has run, as shown
         // by a body or a resource version (ETag).
@@ -213,7 +216,7 @@ final class HttpResponseWriter {
             UNREAD_RESPONSE_BUDGET.adjust(length);
             var _ = sent.onComplete(_ -> UNREAD_RESPONSE_BUDGET.adjust(-length));
         }
-        finish(exchange, head ? 0 : body.length());
+        releaseAndRecordCompletion(exchange, head ? 0 : body.length());
         exchange.connection.onResponseEnded(sent);
     }
 
@@ -222,7 +225,7 @@ final class HttpResponseWriter {
         HttpServerResponse response = exchange.request().response();
         setStatusAndHeaders(exchange, response);
         response.setChunked(true);
-        finish(exchange, 0);
+        releaseAndRecordCompletion(exchange, 0);
         exchange.connection.beginEventStream(exchange.route().template());
         return response;
     }
@@ -231,7 +234,7 @@ final class HttpResponseWriter {
     void sendBeforeBodyEnds(HttpServerExchange exchange) {
         exchange.connection.markClosing();
         send(exchange);
-        exchange.connection.enter(HttpConnectionState.Phase.BODY, System.nanoTime());
+        exchange.connection.enterPhase(HttpConnectionState.Phase.BODY, System.nanoTime());
     }
 
     /** Finishes a request whose client has disconnected. */
@@ -240,17 +243,17 @@ final class HttpResponseWriter {
         if (large != null) {
             large.close();
         }
-        finish(exchange, 0);
+        releaseAndRecordCompletion(exchange, 0);
     }
 
     /** Finishes a forwarded request after the leader's response was relayed. */
     void onForwarded(HttpServerExchange exchange) {
-        finish(exchange, 0);
+        releaseAndRecordCompletion(exchange, 0);
     }
 
     /** Finishes a request that has switched its connection to another protocol. */
     void onUpgraded(HttpServerExchange exchange) {
-        finish(exchange, 0);
+        releaseAndRecordCompletion(exchange, 0);
     }
 
     private void sendLarge(HttpServerExchange exchange, LargeValueBody large, HttpServerResponse response) {
@@ -262,11 +265,17 @@ final class HttpResponseWriter {
             }
             large.close();
             response.end();
-            finish(exchange, 0);
+            releaseAndRecordCompletion(exchange, 0);
             return;
         }
-        exchange.connection.enter(HttpConnectionState.Phase.SENDING, System.nanoTime());
-        new LargeValueSender(large, response, context, exchange.connection, sent -> finish(exchange, sent)).start();
+        exchange.connection.enterPhase(HttpConnectionState.Phase.SENDING, System.nanoTime());
+        new LargeValueSender(
+                        large,
+                        response,
+                        context,
+                        exchange.connection,
+                        sent -> releaseAndRecordCompletion(exchange, sent))
+                .start();
     }
 
     private void setStatusAndHeaders(HttpServerExchange exchange, HttpServerResponse response) {
@@ -281,21 +290,21 @@ final class HttpResponseWriter {
         if (encoder != null) {
             encoder.setDefaultHeaders(common);
         } else {
-            setAll(common, headers);
+            setHeaders(common, headers);
         }
         if (mayHaveBody(status)) {
-            addPolicies(exchange, headers);
+            addBrowserPolicyHeaders(exchange, headers);
         }
         if (exchange.connection.secure && !CorsOriginGuard.isLoopback(exchange.request())) {
-            headers.add(HeaderNames.STRICT_TRANSPORT, HeaderNames.ONE_YEAR);
+            headers.add(HeaderNames.STRICT_TRANSPORT, HeaderNames.HSTS_ONE_YEAR);
         }
         String origin = exchange.origin;
         if (origin != null) {
             headers.set(HeaderNames.ALLOW_ORIGIN, origin);
             headers.set(HeaderNames.ALLOW_CREDENTIALS, HeaderNames.TRUE);
-            headers.set(HeaderNames.EXPOSE_HEADERS, HeaderNames.EXPOSED);
+            headers.set(HeaderNames.EXPOSE_HEADERS, HeaderNames.CORS_EXPOSED_HEADER_LIST);
         }
-        setAll(exchange.headers(), headers);
+        setHeaders(exchange.responseHeaders(), headers);
         HttpConnectionCloser.beforeReply(exchange);
         if (exchange.connection.isClosing()) {
             headers.set(HeaderNames.CONNECTION, HeaderNames.CLOSE);
@@ -315,42 +324,43 @@ final class HttpResponseWriter {
     private List<CharSequence> commonHeaders(HttpServerExchange exchange) {
         List<CharSequence> headers = new ArrayList<>(16);
         if (mayHaveBody(exchange.status())) {
-            add(headers, HeaderNames.CONTENT_TYPE, exchange.contentType());
+            addHeader(headers, HeaderNames.CONTENT_TYPE, exchange.contentType());
         }
-        add(headers, HeaderNames.CONTENT_TYPE_OPTIONS, HeaderNames.NO_SNIFF);
-        add(headers, HeaderNames.REQUEST_ID, exchange.requestId());
-        add(headers, HeaderNames.DATE, date());
+        addHeader(headers, HeaderNames.CONTENT_TYPE_OPTIONS, HeaderNames.NO_SNIFF);
+        addHeader(headers, HeaderNames.REQUEST_ID, exchange.requestId());
+        addHeader(headers, HeaderNames.DATE, currentHttpDate());
         // A negative version means that the response has no ETag, so caches must not store it.
         long version = exchange.version();
-        add(headers, HeaderNames.CACHE_CONTROL, version < 0 ? HeaderNames.NO_STORE : HeaderNames.NO_CACHE);
-        add(headers, HeaderNames.VARY, version < 0 ? HeaderNames.VARY_ORIGIN : HeaderNames.VARY_ACCEPT_AND_ORIGIN);
+        addHeader(headers, HeaderNames.CACHE_CONTROL, version < 0 ? HeaderNames.NO_STORE : HeaderNames.NO_CACHE);
+        addHeader(
+                headers, HeaderNames.VARY, version < 0 ? HeaderNames.VARY_ORIGIN : HeaderNames.VARY_ACCEPT_AND_ORIGIN);
         if (version >= 0) {
             String number = Long.toString(version);
-            add(headers, HeaderNames.VERSION, number);
-            add(headers, HeaderNames.ETAG, '"' + number + exchange.etagSuffix + '"');
+            addHeader(headers, HeaderNames.VERSION, number);
+            addHeader(headers, HeaderNames.ETAG, '"' + number + exchange.etagSuffix + '"');
         }
         return headers;
     }
 
-    private static void add(List<CharSequence> headers, CharSequence name, CharSequence value) {
+    private static void addHeader(List<CharSequence> headers, CharSequence name, CharSequence value) {
         headers.add(name);
         headers.add(value);
     }
 
-    private static void setAll(@Nullable List<CharSequence> namesAndValues, MultiMap headers) {
+    private static void setHeaders(@Nullable List<CharSequence> namesAndValues, MultiMap headers) {
         for (int i = 0; namesAndValues != null && i < namesAndValues.size(); i += 2) {
             headers.set(namesAndValues.get(i), namesAndValues.get(i + 1));
         }
     }
 
     private static void addRateLimitHeaders(HttpServerExchange exchange, MultiMap headers) {
-        if (exchange.retrySeconds() > 0) {
-            headers.set(HeaderNames.RETRY_AFTER, Long.toString(exchange.retrySeconds()));
+        if (exchange.retryAfterSeconds() > 0) {
+            headers.set(HeaderNames.RETRY_AFTER, Long.toString(exchange.retryAfterSeconds()));
         }
         ClientRateLimiter limiter = exchange.authState().rateLimiter();
         if (limiter != null) {
-            headers.set(HeaderNames.RATE_LIMIT_POLICY, limiter.policyHeader(exchange.requestClass()));
-            headers.set(HeaderNames.RATE_LIMIT, limiter.stateHeader(exchange.requestClass()));
+            headers.set(HeaderNames.RATE_LIMIT_POLICY, limiter.policyHeader(exchange.rateLimitClass()));
+            headers.set(HeaderNames.RATE_LIMIT, limiter.stateHeader(exchange.rateLimitClass()));
             if (exchange.status() == HttpResponseStatus.TOO_MANY_REQUESTS.code()) {
                 // Another limit can have refused the request, with a longer wait.
                 long existingSeconds =
@@ -361,7 +371,7 @@ final class HttpResponseWriter {
     }
 
     /** Adds policy headers for browsers and search engines. */
-    private static void addPolicies(HttpServerExchange exchange, MultiMap headers) {
+    private static void addBrowserPolicyHeaders(HttpServerExchange exchange, MultiMap headers) {
         boolean isPublic = exchange.entry != null && exchange.route().isPublic();
         if (isPublic) {
             headers.add(HeaderNames.ROBOTS, HeaderNames.NO_INDEX);
@@ -384,13 +394,13 @@ final class HttpResponseWriter {
     }
 
     /** The time in the format of HTTP, formatted once per second. */
-    private CharSequence date() {
+    private CharSequence currentHttpDate() {
         long millis = System.currentTimeMillis();
-        if (millis / 1_000 != dateSeconds) {
-            dateSeconds = millis / 1_000;
-            date = HttpHeaders.createOptimized(HTTP_DATE.format(Instant.ofEpochMilli(millis)));
+        if (millis / 1_000 != cachedDateEpochSeconds) {
+            cachedDateEpochSeconds = millis / 1_000;
+            cachedHttpDate = HttpHeaders.createOptimized(HTTP_DATE.format(Instant.ofEpochMilli(millis)));
         }
-        return date;
+        return cachedHttpDate;
     }
 
     private static boolean mayHaveBody(int status) {
@@ -401,7 +411,7 @@ final class HttpResponseWriter {
      * Logs a request with its path template. The path itself is not logged, because it contains names that clients have
      * chosen.
      */
-    private static void log(HttpServerExchange exchange, long nanos) {
+    private static void logRequest(HttpServerExchange exchange, long nanos) {
         HttpRouter.Entry entry = exchange.entry;
         try (var _ = RequestLoggingContext.of(exchange)) {
             LOG.atDebug()
@@ -410,7 +420,9 @@ final class HttpResponseWriter {
                             entry == null ? "" : entry.route().method().name())
                     .addKeyValue(
                             "path",
-                            entry == null ? PendingReply.UNKNOWN : entry.route().template())
+                            entry == null
+                                    ? PendingReply.UNKNOWN_COMMAND_LABEL
+                                    : entry.route().template())
                     .addKeyValue("command", exchange.commandName())
                     .addKeyValue("status", exchange.status())
                     .addKeyValue("failed", exchange.hasFailed())
@@ -437,7 +449,7 @@ final class HttpResponseWriter {
     }
 
     /** Releases the request's body, and records the audit event, access record, span and metrics. */
-    private void finish(HttpServerExchange exchange, long finalChunkBytes) {
+    private void releaseAndRecordCompletion(HttpServerExchange exchange, long finalChunkBytes) {
         if (exchange.loginAudit != null) {
             exchange.loginAudit.run();
             exchange.loginAudit = null;
@@ -454,7 +466,7 @@ final class HttpResponseWriter {
         endSpan(exchange);
         int requestBytes = exchange.body.size();
         if (LOG.isDebugEnabled()) {
-            log(exchange, nanos);
+            logRequest(exchange, nanos);
         }
         if (entry == null) {
             unmatchedRouteMetrics.record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());

@@ -79,7 +79,7 @@ public final class HttpRoute {
 
     /** Returns a copy of this route with another path template. */
     public HttpRoute at(String template) {
-        return new HttpRoute(spec, declared.at(template), handler, gate, alternative);
+        return new HttpRoute(spec, declared.withPath(template), handler, gate, alternative);
     }
 
     /**
@@ -92,7 +92,7 @@ public final class HttpRoute {
 
     /** Requests that fulfil the condition are answered by the other route. */
     public HttpRoute orElse(HttpRoute other, Predicate<HttpServerExchange> condition) {
-        CommandRoute combined = declared.about(summary() + " " + other.summary())
+        CommandRoute combined = declared.withSummary(summary() + " " + other.summary())
                 .query(query, other.query)
                 .produces(
                         Stream.concat(media().stream(), other.media().stream()).toArray(String[]::new));
@@ -168,7 +168,7 @@ public final class HttpRoute {
 
     /** Returns whether the route supports conditional requests, such as {@code If-Match}. */
     public boolean conditional() {
-        return declared.conditional();
+        return declared.supportsPreconditions();
     }
 
     public boolean isMutating() {
@@ -176,7 +176,7 @@ public final class HttpRoute {
     }
 
     public boolean isPublic() {
-        return declared.isPublic();
+        return declared.allowsCrossSite();
     }
 
     /** The handler of the route on an event loop. It first checks whether the client may execute the command. */
@@ -185,7 +185,7 @@ public final class HttpRoute {
         CommandMetricsRecorder.Counter counter = commands.registry().counter(command());
         RouteHandler checked = exchange -> {
             if (gate == null || gate.test(exchange)) {
-                commands.admit(exchange, spec, counter, null);
+                commands.routeAndAdmit(exchange, spec, counter, null);
                 statusHandler.handle(exchange);
             }
         };
@@ -200,7 +200,7 @@ public final class HttpRoute {
     /** Wraps a handler to set the route's success status. An error overrides it. */
     private static RouteHandler withStatus(RouteHandler handler, int status) {
         return exchange -> {
-            exchange.status(status);
+            exchange.setStatus(status);
             handler.handle(exchange);
             if (status == 204) {
                 exchange.out().clear();

@@ -49,7 +49,7 @@ public final class HttpRouteBinder {
                 RouteHandler custom = handlers.get(route);
                 all.add(new HttpRoute(
                         command, route, custom == null ? RouteHandler.to(commands.handler(command, route)) : custom));
-                if (route.hasAlias()) {
+                if (route.hasPrefixAlias()) {
                     aliases.add(all.getLast().at(CommandRoute.PREFIX + route.template()));
                 }
             }

@@ -96,7 +96,7 @@ public final class HttpServerExchange extends PendingReply {
     String etagSuffix = "";
 
     /** Additional response headers as alternating names and values; null if there are none. */
-    private @Nullable List<CharSequence> headers;
+    private @Nullable List<CharSequence> responseHeaders;
 
     /** The request ID to echo in the command envelope; null if the request is not an envelope. */
     private @Nullable String envelopeId;
@@ -146,12 +146,12 @@ public final class HttpServerExchange extends PendingReply {
      *
      * @param parameter the index of the variable in the path template
      */
-    public void path(int parameter, NativeByteString target) {
+    public void decodePathVariable(int parameter, NativeByteString target) {
         route().path().decode(path, parameter, target);
     }
 
     /** The number of variable parts in the path. */
-    public int pathParameters() {
+    public int pathVariableCount() {
         return route().path().variables();
     }
 
@@ -237,7 +237,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    protected @Nullable String sentTraceparent() {
+    protected @Nullable String clientTraceparent() {
         return RequestHeaderReader.traceparent(request);
     }
 
@@ -255,38 +255,38 @@ public final class HttpServerExchange extends PendingReply {
         return out;
     }
 
-    public HttpServerExchange status(int code) {
+    public HttpServerExchange setStatus(int code) {
         status = code;
         return this;
     }
 
     /** Sets the value's version, which is sent as the ETag and as {@code X-Synap-Version}. */
-    public HttpServerExchange version(long number) {
-        return version(number, "");
+    public HttpServerExchange setVersion(long number) {
+        return setVersion(number, "");
     }
 
     /**
-     * Like {@link #version(long)}, for one of several representations.
+     * Like {@link #setVersion(long)}, for one of several representations.
      *
      * @param suffix appended to the ETag to identify the representation
      */
-    public HttpServerExchange version(long number, String suffix) {
+    public HttpServerExchange setVersion(long number, String suffix) {
         version = number;
         etagSuffix = suffix;
         return this;
     }
 
-    public HttpServerExchange contentType(CharSequence type) {
+    public HttpServerExchange setContentType(CharSequence type) {
         contentType = type;
         return this;
     }
 
-    public HttpServerExchange replyHeader(CharSequence name, CharSequence value) {
-        if (headers == null) {
-            headers = new ArrayList<>(4);
+    public HttpServerExchange addResponseHeader(CharSequence name, CharSequence value) {
+        if (responseHeaders == null) {
+            responseHeaders = new ArrayList<>(4);
         }
-        headers.add(name);
-        headers.add(value);
+        responseHeaders.add(name);
+        responseHeaders.add(value);
         return this;
     }
 
@@ -312,8 +312,8 @@ public final class HttpServerExchange extends PendingReply {
      * far is kept.
      */
     public void defer(SlicedReplyWriter slice) {
-        detach();
-        dispatcher.commands().replyScheduler().defer(this, slice);
+        detachOutput();
+        dispatcher.commands().replyScheduler().respondInSlices(this, slice);
     }
 
     /**
@@ -322,33 +322,33 @@ public final class HttpServerExchange extends PendingReply {
      * @param waitMillis at least 1; limited by {@code limits.wait_millis_max}
      */
     public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
-        detach();
+        detachOutput();
         // Time that the request has already waited, here or on other nodes, counts towards its timeout.
         dispatcher
                 .commands()
                 .replyScheduler()
-                .poll(this, kind, names, waitMillis - HttpLeaderForwarder.waitedMillis(this), poll);
+                .startLongPoll(this, kind, names, waitMillis - HttpLeaderForwarder.totalElapsedMillis(this), poll);
     }
 
     /** Responds when an asynchronous operation outside the event loops has completed. */
     public <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         deferred = true;
         out = new JsonResultEncoder(256);
-        dispatcher.commands().replyScheduler().await(this, stage, reply);
+        dispatcher.commands().replyScheduler().respondWhenComplete(this, stage, reply);
     }
 
     /**
-     * Hands the response to the caller, which writes a body of unknown length, ends it, and calls {@link #endTakeOver}.
-     * Until then the connection has no timeout.
+     * Hands the response to the caller, which writes a body of unknown length, ends it, and calls
+     * {@link #endEventStream}. Until then the connection has no timeout.
      */
-    public HttpServerResponse takeOver(CharSequence type) {
+    public HttpServerResponse beginEventStream(CharSequence type) {
         deferred = true;
         contentType = type;
         return dispatcher.responseWriter().beginEventStream(this);
     }
 
-    /** Called when a response from {@link #takeOver} has ended, so that the connection can be reused. */
-    public void endTakeOver() {
+    /** Called when a response from {@link #beginEventStream} has ended, so that the connection can be reused. */
+    public void endEventStream() {
         connection.onResponse(requestNumber, System.nanoTime());
     }
 
@@ -373,11 +373,11 @@ public final class HttpServerExchange extends PendingReply {
         return connection.authState;
     }
 
-    void identity(ClientIdentity authenticated) {
+    void setIdentity(ClientIdentity authenticated) {
         identity = authenticated;
     }
 
-    void requestId(String id) {
+    void setRequestId(String id) {
         requestId = id;
     }
 
@@ -398,7 +398,7 @@ public final class HttpServerExchange extends PendingReply {
 
     /** Defers the response, and copies its output from the shared buffer into a private one. */
     @Override
-    protected void detach() {
+    protected void detachOutput() {
         if (!deferred) {
             deferred = true;
             out = out.copy();
@@ -408,7 +408,7 @@ public final class HttpServerExchange extends PendingReply {
     /** Reports to the client how many replicas have acknowledged its write. */
     @Override
     protected void addReplicaAcks(int count) {
-        replyHeader(HeaderNames.REPLICAS, Integer.toString(count));
+        addResponseHeader(HeaderNames.REPLICAS, Integer.toString(count));
         if (envelopeId != null && largeBody == null) {
             CommandEnvelope.addReplicaAcks(out, count);
         }
@@ -422,7 +422,7 @@ public final class HttpServerExchange extends PendingReply {
     @Override
     protected String label() {
         // The template, not the path: the variable parts are names that clients have chosen.
-        return entry == null ? UNKNOWN : entry.route().template();
+        return entry == null ? UNKNOWN_COMMAND_LABEL : entry.route().template();
     }
 
     @Override
@@ -437,7 +437,7 @@ public final class HttpServerExchange extends PendingReply {
 
     /** Returns whether another cluster member has forwarded this request. */
     @Override
-    protected boolean isFromMember() {
+    protected boolean isForwardedByMember() {
         return connection.isFromMember();
     }
 
@@ -459,7 +459,7 @@ public final class HttpServerExchange extends PendingReply {
     /** Sends the response once the write-ahead log is durable up to this position; 0 sends it immediately. */
     @Override
     protected void send(long position) {
-        dispatcher.send(this, position);
+        dispatcher.convertAndSendWhenDurable(this, position);
     }
 
     @Override
@@ -471,7 +471,7 @@ public final class HttpServerExchange extends PendingReply {
     /** Forwards the request to the Raft group that serves the shard. Returns false if it cannot be forwarded. */
     @Override
     protected boolean forward(int shard) {
-        return dispatcher.forward(this, shard);
+        return dispatcher.forwardToShardOwner(this, shard);
     }
 
     @Override
@@ -479,13 +479,13 @@ public final class HttpServerExchange extends PendingReply {
         dispatcher.responseWriter().abandon(this);
     }
 
-    /** Switches the connection to another protocol. */
-    public ProtocolUpgrade upgrade() {
-        return dispatcher.upgrade(this);
+    /** Creates the handle with which the caller switches the connection to another protocol. */
+    public ProtocolUpgrade createProtocolUpgrade() {
+        return dispatcher.createProtocolUpgrade(this);
     }
 
     /** Called when another protocol has taken over the connection; no HTTP response follows. */
-    void upgraded() {
+    void onUpgraded() {
         deferred = true;
         skipMetrics();
         status = 101;
@@ -505,8 +505,8 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Nullable
-    List<CharSequence> headers() {
-        return headers;
+    List<CharSequence> responseHeaders() {
+        return responseHeaders;
     }
 
     /** Discards what was written, to write an error or to start again. */
@@ -524,7 +524,7 @@ public final class HttpServerExchange extends PendingReply {
         status = 200;
         contentType = HeaderNames.JSON;
         version = -1;
-        headers = null;
+        responseHeaders = null;
         resetStatus();
     }
 
@@ -540,7 +540,7 @@ public final class HttpServerExchange extends PendingReply {
         reset();
         // The metrics count a missing key as a miss, not as a failure.
         if (envelopeId == null && code == ErrorCode.KEY_NOT_FOUND) {
-            missed();
+            markMiss();
         } else {
             markFailed(code);
         }
@@ -553,6 +553,6 @@ public final class HttpServerExchange extends PendingReply {
 
     /** Returns whether a member is retrying this deduplicated write after losing the response. */
     public boolean isRetriedByMember() {
-        return isRetry || (connection.isFromMember() && header(HeaderNames.REPEAT) != null);
+        return isRetry || (connection.isFromMember() && header(HeaderNames.MEMBER_RETRY) != null);
     }
 }

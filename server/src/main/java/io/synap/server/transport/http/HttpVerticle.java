@@ -41,7 +41,7 @@ final class HttpVerticle extends VerticleBase {
     private final AtomicInteger actualPort;
 
     /** The result of the first {@link #stop} call; null before it. */
-    private @Nullable Future<?> stopped;
+    private @Nullable Future<?> stopFuture;
 
     /** The endpoints that add their own routes, such as SSE, WebSocket and MCP. */
     private List<SubscriptionTransport> transports = List.of();
@@ -70,10 +70,10 @@ final class HttpVerticle extends VerticleBase {
                 setup.metrics(),
                 new Http1ResponseEncoder.Shared(timers));
         LeaderRouter leaderRouter = new LeaderRouter(services.node(), vertx, context);
-        ShardGroupConnector groups =
+        ShardGroupConnector groupConnector =
                 new ShardGroupConnector(vertx, leaderRouter, setup.peers(), limits.connectionsMax());
         SubscriptionTransport.Loop transportLoop =
-                new SubscriptionTransport.Loop(vertx, timers, loop, services.node(), commands, groups);
+                new SubscriptionTransport.Loop(vertx, timers, loop, services.node(), commands, groupConnector);
         transports = setup.subscriptionTransports().stream()
                 .map(factory -> factory.create(transportLoop))
                 .toList();
@@ -91,17 +91,17 @@ final class HttpVerticle extends VerticleBase {
             long now = System.nanoTime();
             connections.sweep(now);
             dispatcher.sweep(now);
-            sweepSubscriptions(now);
+            sweepAndDisconnectStaleSubscribers(now);
             services.sweepPresence();
         });
-        HttpServerOptions options = options(setup);
+        HttpServerOptions options = createServerOptions(setup);
         setup.tls().secure(options);
         if (options.isSsl()) {
             offerHttp2(options, limits);
         }
         HttpServer server = vertx.createHttpServer(options)
                 .connectionHandler(connections::opened)
-                .requestHandler(requestHandler(dispatcher, connections))
+                .requestHandler(createRequestHandler(dispatcher, connections))
                 .invalidRequestHandler(dispatcher::handleInvalid);
         return listen(server, port)
                 .onSuccess(bound -> actualPort.set(bound.actualPort()))
@@ -121,7 +121,7 @@ final class HttpVerticle extends VerticleBase {
      * limits connections.
      */
     private Future<HttpServer> listenForGrpc(HttpRequestDispatcher dispatcher, HttpConnectionTracker connections) {
-        HttpServerOptions options = options(setup).setHttp2ClearTextEnabled(true);
+        HttpServerOptions options = createServerOptions(setup).setHttp2ClearTextEnabled(true);
         setup.tls().secure(options);
         offerHttp2(options, setup.limits());
         HttpServer server = vertx.createHttpServer(options)
@@ -135,14 +135,14 @@ final class HttpVerticle extends VerticleBase {
      * Returns the request handler. In a cluster, it intercepts the internal handshakes and heartbeats of other members
      * before dispatching.
      */
-    private Handler<HttpServerRequest> requestHandler(
+    private Handler<HttpServerRequest> createRequestHandler(
             HttpRequestDispatcher dispatcher, HttpConnectionTracker connections) {
         DataNode node = setup.services().node();
-        LeaderTracker leadership = node.leadership();
+        LeaderTracker leadership = node.leaderTracker();
         if (leadership == null) {
             return dispatcher::handle;
         }
-        watchLeadership(node, dispatcher.commands());
+        notifyOnStepDown(node, dispatcher.commands());
         MemberLinkHandshake links = new MemberLinkHandshake(node, context, setup.peers(), connections);
         HttpMemberSessions sessions = new HttpMemberSessions(leadership, context, setup.peers(), connections);
         return request -> {
@@ -156,22 +156,22 @@ final class HttpVerticle extends VerticleBase {
      * Notifies the transports and the waiting requests when this node steps down as leader but keeps its client
      * connections.
      */
-    private void watchLeadership(DataNode node, CommandExecutor commands) {
+    private void notifyOnStepDown(DataNode node, CommandExecutor commands) {
         // A role change affects every shard, so watching shard 0 suffices. A leader that steps down has the role
         // LOADING.
-        node.onServingChange(0, () -> {
+        node.onRoleOrPlacementChange(0, () -> {
             if (node.role() == ReplicationRole.LOADING && LeaderForwardingPolicy.servesOwnClients(node)) {
                 context.runOnContext(_ -> {
                     transports.forEach(SubscriptionTransport::leadershipEnded);
-                    commands.replyScheduler().leadershipEnded();
+                    commands.replyScheduler().retryPollsAfterStepDown();
                 });
             }
         });
     }
 
-    private void sweepSubscriptions(long now) {
+    private void sweepAndDisconnectStaleSubscribers(long now) {
         transports.forEach(transport -> transport.sweep(now));
-        LeaderTracker leadership = setup.services().node().leadership();
+        LeaderTracker leadership = setup.services().node().leaderTracker();
         if (leadership != null && leadership.links().isReloading()) {
             // This member is restarting to reload its data, and the Raft library (Ratis) takes seconds to close.
             // Subscribers are disconnected first, so that they can use another member meanwhile.
@@ -185,11 +185,11 @@ final class HttpVerticle extends VerticleBase {
     /** Notifies subscribers that the server is stopping. Other connections close with the verticle. */
     @Override
     public Future<?> stop() {
-        if (stopped == null) {
-            stopped = Future.join(
+        if (stopFuture == null) {
+            stopFuture = Future.join(
                     transports.stream().map(SubscriptionTransport::stop).toList());
         }
-        return stopped;
+        return stopFuture;
     }
 
     /** Offers HTTP/2 through ALPN. WebSockets are opened with HTTP/1.1. */
@@ -210,7 +210,7 @@ final class HttpVerticle extends VerticleBase {
     }
 
     /** Features that the server does not use are off, because each request would pay for them. */
-    private static HttpServerOptions options(HttpApiServer.Setup setup) {
+    private static HttpServerOptions createServerOptions(HttpApiServer.Setup setup) {
         HttpLimits limits = setup.limits();
         HttpServerOptions options = new HttpServerOptions();
         options.setMaxHeaderSize(limits.headerBytesMax());

@@ -69,7 +69,7 @@ final class LargeValueSender {
                 // The value is still being validated as UTF-8, which takes several iterations.
                 break;
             }
-            connection.enter(HttpConnectionState.Phase.SENDING, System.nanoTime());
+            connection.enterPhase(HttpConnectionState.Phase.SENDING, System.nanoTime());
             response.write(out.toBuffer());
         }
         context.runOnContext(next -> ifOpen(this::pump));

@@ -37,7 +37,7 @@ final class MemberLinkHandshake {
     private final MemberLinkAcceptor acceptor;
 
     MemberLinkHandshake(DataNode node, Context context, PeerTls tls, HttpConnectionTracker connections) {
-        this.leadership = Objects.requireNonNull(node.leadership());
+        this.leadership = Objects.requireNonNull(node.leaderTracker());
         this.tls = tls;
         this.connections = connections;
         this.acceptor = new MemberLinkAcceptor(node, context);
@@ -62,14 +62,14 @@ final class MemberLinkHandshake {
                 .setSslOptions(sslOptions)
                 .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                 .setIdleTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
-                .putHeader(HeaderNames.MEMBER, leader.token());
+                .putHeader(HeaderNames.MEMBER_TOKEN, leader.token());
     }
 
     private Future<MemberLinkSocket.Upgraded> open(HttpClient client, Server leader) {
         RequestOptions options = requestTo(leader, tls)
                 .putHeader(HeaderNames.CONNECTION, HeaderNames.UPGRADE)
                 .putHeader(HeaderNames.UPGRADE, MemberLinkSocket.PROTOCOL)
-                .putHeader(HeaderNames.LINK, leadership.self());
+                .putHeader(HeaderNames.INTERNAL_LINK, leadership.self());
         return client.request(options)
                 .compose(request -> request.exceptionHandler(
                                 failure -> LOG.debug("no member link to {}", leader.name(), failure))
@@ -88,10 +88,10 @@ final class MemberLinkHandshake {
 
     /** Accepts the upgrade to a member link. Returns false for any other request, or if the token is invalid. */
     boolean accept(HttpServerRequest request) {
-        String member = request.getHeader(HeaderNames.LINK);
+        String member = request.getHeader(HeaderNames.INTERNAL_LINK);
         if (member == null
                 || !MemberLinkSocket.PROTOCOL.equals(request.getHeader(HeaderNames.UPGRADE))
-                || !leadership.isValidToken(request.getHeader(HeaderNames.MEMBER))) {
+                || !leadership.isValidToken(request.getHeader(HeaderNames.MEMBER_TOKEN))) {
             return false;
         }
         connections.detach(request.connection());

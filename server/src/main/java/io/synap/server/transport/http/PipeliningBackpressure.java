@@ -20,7 +20,7 @@ final class PipeliningBackpressure {
         if (request.version() == HttpVersion.HTTP_2) {
             return false;
         }
-        boolean isFree = connection.isIn(Phase.IDLE) || connection.isIn(Phase.FRESH);
+        boolean isFree = connection.isInPhase(Phase.IDLE) || connection.isInPhase(Phase.FRESH);
         return !isFree || request.response().writeQueueFull();
     }
 
@@ -40,14 +40,14 @@ final class PipeliningBackpressure {
         if (response.closed() || connection.isClosing()) {
             abandon.run();
         } else if (response.writeQueueFull()) {
-            connection.enter(Phase.SENDING, System.nanoTime());
+            connection.enterPhase(Phase.SENDING, System.nanoTime());
             response.closeHandler(closed -> abandon.run());
             response.drainHandler(drained -> {
                 response.drainHandler(null).closeHandler(null);
                 connection.runLater(() -> tryToBegin(exchange, begin, abandon));
             });
         } else {
-            connection.enter(Phase.BUSY, System.nanoTime());
+            connection.enterPhase(Phase.BUSY, System.nanoTime());
             exchange.request().resume();
             begin.run();
         }

@@ -26,12 +26,12 @@ final class ProblemDetailsWriter {
             exchange.transformingCall.fail(code, detail);
             return;
         }
-        exchange.status(code.httpStatus());
+        exchange.setStatus(code.httpStatus());
         HttpRouter.Entry entry = exchange.entry;
         if (entry != null && entry.route().dialect() == ApiDialect.SHORT) {
             writeShort(exchange.out(), code, detail);
         } else if (entry == null || !writeForExtension(exchange, entry.route(), code, detail)) {
-            exchange.contentType(HeaderNames.PROBLEM);
+            exchange.setContentType(HeaderNames.PROBLEM_JSON);
             JsonResultEncoder out = exchange.out();
             writeMembers(out.beginObject(), code, detail, exchange.requestId());
             if (entry != null && MONITORING.matcher(entry.route().command()).lookingAt()) {
@@ -56,11 +56,11 @@ final class ProblemDetailsWriter {
             Extension.ErrorBody body = extension.errorBody(route.command(), code, detail, isPage);
             if (body != null) {
                 boolean isHtml = !body.contentSecurityPolicy().isEmpty();
-                exchange.contentType(isHtml ? "text/html; charset=utf-8" : "text/plain; charset=utf-8")
+                exchange.setContentType(isHtml ? "text/html; charset=utf-8" : "text/plain; charset=utf-8")
                         .out()
                         .raw(body.text().getBytes(StandardCharsets.UTF_8));
                 if (isHtml) {
-                    exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, body.contentSecurityPolicy());
+                    exchange.addResponseHeader(HeaderNames.CONTENT_SECURITY_POLICY, body.contentSecurityPolicy());
                 }
                 return true;
             }
@@ -88,15 +88,15 @@ final class ProblemDetailsWriter {
     /** Adds the headers that tell a client what to do about an error. */
     private static void addHeaders(HttpServerExchange exchange, ErrorCode code) {
         if (code == ErrorCode.UPGRADE_REQUIRED) {
-            exchange.replyHeader(HeaderNames.UPGRADE, "websocket");
-            exchange.replyHeader(HeaderNames.CONNECTION, "Upgrade");
-            exchange.replyHeader(HeaderNames.SOCKET_VERSION, "13");
+            exchange.addResponseHeader(HeaderNames.UPGRADE, "websocket");
+            exchange.addResponseHeader(HeaderNames.CONNECTION, "Upgrade");
+            exchange.addResponseHeader(HeaderNames.WEBSOCKET_VERSION, "13");
         }
         if (code.httpStatus() == 401) {
-            exchange.replyHeader(HeaderNames.AUTHENTICATE, HeaderNames.BEARER);
+            exchange.addResponseHeader(HeaderNames.WWW_AUTHENTICATE, HeaderNames.BEARER_CHALLENGE);
         }
         if (code.retryIsSafe()) {
-            exchange.replyHeader(HeaderNames.RETRY_AFTER, "1");
+            exchange.addResponseHeader(HeaderNames.RETRY_AFTER, "1");
         }
     }
 

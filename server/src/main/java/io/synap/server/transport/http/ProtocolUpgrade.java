@@ -73,7 +73,8 @@ public final class ProtocolUpgrade {
      * connection.
      */
     public void startHookSession(HookClient hookClient, HttpServerExchange exchange) {
-        String forwardedSession = ShardGroupConnector.isLink(exchange) ? exchange.header(HeaderNames.LINK) : null;
+        String forwardedSession =
+                ShardGroupConnector.isLink(exchange) ? exchange.header(HeaderNames.INTERNAL_LINK) : null;
         // The header value "true" marks a forwarded connection without a hook session.
         hookSession = forwardedSession == null || forwardedSession.contentEquals(HeaderNames.TRUE)
                 ? HookSession.of(
@@ -147,7 +148,7 @@ public final class ProtocolUpgrade {
         ChannelHandlerContext context = pipeline.context(handler);
         var _ = context.writeAndFlush(Unpooled.wrappedBuffer(handshakeResponse), context.voidPromise());
         connections.upgraded(exchange.connection, listEntry);
-        exchange.upgraded();
+        exchange.onUpgraded();
         // The decoder is removed last: it forwards the data that it has read after the request.
         pipeline.remove(decoder);
         HalfCloseHandler.allow(context.channel(), handler instanceof HalfCloseHandler);

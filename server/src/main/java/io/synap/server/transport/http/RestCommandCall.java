@@ -49,19 +49,19 @@ public final class RestCommandCall extends HttpCommandCall {
 
     @Override
     public void created(boolean created) {
-        exchange.status(created ? 201 : 200);
+        exchange.setStatus(created ? 201 : 200);
     }
 
     @Override
     public void version(long version) {
         if (dialect() == ApiDialect.REST) {
-            exchange.version(version);
+            exchange.setVersion(version);
         }
     }
 
     @Override
     public void respondAbsent(String message) {
-        exchange.missed();
+        exchange.markMiss();
         out().beginObject().name("error").text(message).endObject();
     }
 

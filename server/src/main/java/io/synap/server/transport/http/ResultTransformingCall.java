@@ -79,7 +79,7 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
             return;
         }
         exchange.out().clear();
-        exchange.detach();
+        exchange.detachOutput();
         vertx.executeBlocking(
                         () -> reservedBytes == 0 ? rewrite(result) : rewriteLarge(result),
                         reservedBytes > PARALLEL_BYTES_MAX)

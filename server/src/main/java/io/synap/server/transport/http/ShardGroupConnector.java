@@ -89,11 +89,11 @@ public final class ShardGroupConnector {
 
     /** Whether a request comes from {@link #open} on another server. */
     public static boolean isLink(HttpServerExchange exchange) {
-        return exchange.connection.isFromMember() && exchange.header(HeaderNames.LINK) != null;
+        return exchange.connection.isFromMember() && exchange.header(HeaderNames.INTERNAL_LINK) != null;
     }
 
     public static Mode mode(HttpServerExchange exchange) {
-        String header = isLink(exchange) ? exchange.header(HeaderNames.LINK_MODE) : null;
+        String header = isLink(exchange) ? exchange.header(HeaderNames.INTERNAL_LINK_MODE) : null;
         return header == null ? Mode.LEGACY : Mode.valueOf(header);
     }
 
@@ -124,15 +124,16 @@ public final class ShardGroupConnector {
                 .setAllowOriginHeader(false)
                 .addSubProtocol(subprotocol);
         target.headers().forEach(options::putHeader);
-        options.putHeader(HeaderNames.LINK_MODE, mode.name());
+        options.putHeader(HeaderNames.INTERNAL_LINK_MODE, mode.name());
         HookSession hookSession = upgrade.hookSession();
         // The header value "true" marks a link without a hook session.
         CharSequence encodedHookSession = hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader();
         boolean sendsHooksAsMessage = encodedHookSession.length() > HOOK_HEADER_CHARS_MAX
                 && mode == Mode.MEMBER
                 && target.equals(Target.COMMANDS);
-        options.putHeader(HeaderNames.LINK, sendsHooksAsMessage ? HookSession.EMPTY_HEADER : encodedHookSession);
-        options.putHeader(HeaderNames.MEMBER, leader.token());
+        options.putHeader(
+                HeaderNames.INTERNAL_LINK, sendsHooksAsMessage ? HookSession.EMPTY_HEADER : encodedHookSession);
+        options.putHeader(HeaderNames.MEMBER_TOKEN, leader.token());
         EndToEndHeaders.putTicket(options, ticket);
         options.putHeader(HeaderNames.FORWARDED_FOR, upgrade.authState().host());
         ForwardedClient forwardedClient = upgrade.forwardedClient();

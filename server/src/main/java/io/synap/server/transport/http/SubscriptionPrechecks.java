@@ -22,18 +22,18 @@ public final class SubscriptionPrechecks {
     public static void ensureServed(HttpServerExchange exchange, SubscriptionRoute route) {
         ShardAccessor access = exchange.dispatcher.commands().access();
         if (!access.groups().servesAll()) {
-            access.ensureServed(shardMask(exchange, route));
+            access.requireShardsServed(shardMask(exchange, route));
         }
     }
 
     /** Returns a mask with one of the shards that the subscription needs; 0 if it needs none. */
     private static long shardMask(HttpServerExchange exchange, SubscriptionRoute route) {
         long needed = route.source().shards(exchange.query());
-        if (needed != 0 || exchange.pathParameters() == 0) {
+        if (needed != 0 || exchange.pathVariableCount() == 0) {
             return Long.lowestOneBit(needed);
         }
         NativeByteString name = new NativeByteString();
-        exchange.path(0, name);
+        exchange.decodePathVariable(0, name);
         return 1L << HashSlots.shardOf(name.toArray());
     }
 
@@ -64,7 +64,7 @@ public final class SubscriptionPrechecks {
         if (needsHook(exchange)) {
             ensureServed(exchange, route);
             HookNamespaceAuthorizer.authorizeConnect(exchange, Objects.requireNonNull(exchange.hookSession()));
-            exchange.identity(exchange.authState().identity());
+            exchange.setIdentity(exchange.authState().identity());
         }
     }
 }

@@ -91,7 +91,7 @@ final class McpDataFormatters {
     static ObjectNode list(String name, JsonNode rows, JsonNode cursor, McpToolInput input) {
         TokenBudget page = fitPage(name, rows, cursor.asText(), input);
         ObjectNode json = page.json();
-        if (!page.isWhole()) {
+        if (!page.includesLastRow()) {
             return json.put(
                     "more", "Repeat the call with limit " + page.rows() + " to get a cursor, or with a higher tier.");
         }
@@ -116,10 +116,10 @@ final class McpDataFormatters {
     /** A page of events. The next one starts at the first event that is not shown. */
     static ObjectNode events(JsonNode result, McpToolInput input) {
         TokenBudget page = fitPage("events", result.path("data"), "", input);
-        if (page.isWhole() && !result.at("/metadata/more").asBoolean()) {
+        if (page.includesLastRow() && !result.at("/metadata/more").asBoolean()) {
             return page.json();
         }
-        String next = result.at(page.isWhole() ? "/metadata/next_offset" : "/data/" + page.rows() + "/offset")
+        String next = result.at(page.includesLastRow() ? "/metadata/next_offset" : "/data/" + page.rows() + "/offset")
                 .asText();
         return page.json().put("next_from", next).put("more", "Repeat the call with from " + next + " for the rest.");
     }

@@ -49,7 +49,7 @@ final class McpDataTools {
                     1)
             .withFormatter(McpDataFormatters::events);
 
-    static final List<McpTool> ALL = Stream.of(keys(), queues(), deliveries(), rooms())
+    static final List<McpTool> ALL = Stream.of(keyTools(), queueTools(), deliveryTools(), roomTools())
             .flatMap(List::stream)
             .toList();
 
@@ -60,9 +60,9 @@ final class McpDataTools {
 
     private McpDataTools() {}
 
-    private static List<McpTool> keys() {
+    private static List<McpTool> keyTools() {
         return List.of(
-                paged(
+                withPagination(
                                 tool("key_list", "kv.scan", "Lists the names of keys, in no particular order.")
                                         .accepts("pattern", "A glob pattern such as user:*."),
                                 2)
@@ -79,22 +79,23 @@ final class McpDataTools {
                         .accepts("ttl", "Seconds until the key expires. By default it never does.")
                         .accepts("nx", "Sets the key only if it does not exist.")
                         .accepts("if_version", "Sets the key only if it has this version, from key_get.")
-                        .withPayloadMapper((payload, _) -> dropUnused(payload, "value", "value_base64"))
+                        .withPayloadMapper(
+                                (payload, _) -> dropEmptyIfAlternativeGiven(payload, "value", "value_base64"))
                         .withHints(DESTRUCTIVE, IDEMPOTENT),
                 keyTool("key_delete", "kv.del", "Removes a key.")
                         .accepts("if_version", "Removes the key only if it has this version, from key_get.")
                         .withHints(DESTRUCTIVE, IDEMPOTENT));
     }
 
-    private static List<McpTool> queues() {
+    private static List<McpTool> queueTools() {
         return List.of(
-                paged(tool("queue_list", "queue.list", "Lists the names of queues."), 2)
+                withPagination(tool("queue_list", "queue.list", "Lists the names of queues."), 2)
                         .withFormatter(McpDataFormatters::queues),
                 queueTool("queue_create", "queue.create", "Creates a queue with the default settings.")
                         .withPayloadMapper((payload, _) -> payload.put("nx", true))
                         .withHints(IDEMPOTENT),
                 QUEUE_STATS,
-                paged(
+                withPagination(
                                 queueTool(
                                         "queue_messages",
                                         "queue.messages",
@@ -102,7 +103,7 @@ final class McpDataTools {
                                                 + " none."),
                                 1)
                         .withPayloadMapper((payload, _) -> payload.put("preview", true))
-                        .withFormatter((result, input) -> page("messages", result, input)),
+                        .withFormatter((result, input) -> formatPage("messages", result, input)),
                 queueTool(
                                 "queue_get_message",
                                 "queue.peek",
@@ -117,11 +118,12 @@ final class McpDataTools {
                         .accepts("priority", "From 0 to 9. A higher one is delivered first.")
                         .accepts("delay_ms", "Milliseconds until the message can be received.")
                         .accepts("dedup_id", "A second message with this id is dropped, so that a retry is safe.")
-                        .withPayloadMapper((payload, _) -> dropUnused(payload, "payload", "payload_base64"))
+                        .withPayloadMapper(
+                                (payload, _) -> dropEmptyIfAlternativeGiven(payload, "payload", "payload_base64"))
                         .withPayloadMapper((payload, _) -> stringifyArrayPayload(payload)));
     }
 
-    private static List<McpTool> deliveries() {
+    private static List<McpTool> deliveryTools() {
         return List.of(
                 queueTool(
                                 "queue_receive",
@@ -145,16 +147,16 @@ final class McpDataTools {
                         .withHints(IDEMPOTENT));
     }
 
-    private static List<McpTool> rooms() {
+    private static List<McpTool> roomTools() {
         return List.of(
-                paged(
+                withPagination(
                                 tool(
                                                 "room_list",
                                                 "stream.rooms",
                                                 "Lists rooms, which are streams of events, with their lengths.")
                                         .accepts("prefix", "The start of their names."),
                                 1)
-                        .withFormatter((result, input) -> page("rooms", result, input)),
+                        .withFormatter((result, input) -> formatPage("rooms", result, input)),
                 roomTool("room_create", "stream.create", "Creates a room with the default settings.")
                         .withHints(IDEMPOTENT),
                 ROOM_READ,
@@ -169,8 +171,9 @@ final class McpDataTools {
                         .accepts(map("data", ANY, "The data of the event."))
                         .accepts(string("text", "Text, instead of data."))
                         .accepts("data_base64", "Binary data, instead of data.")
-                        .withPayloadMapper((payload, _) -> dropUnused(payload, "data", "text", "data_base64"))
-                        .withPayloadMapper((payload, _) -> textAsData(payload)));
+                        .withPayloadMapper(
+                                (payload, _) -> dropEmptyIfAlternativeGiven(payload, "data", "text", "data_base64"))
+                        .withPayloadMapper((payload, _) -> moveTextToData(payload)));
     }
 
     /**
@@ -204,7 +207,7 @@ final class McpDataTools {
      *
      * @param rowLimitFactor multiplies the tier's row limit; 2 if the rows are only names
      */
-    private static McpTool paged(McpTool tool, int rowLimitFactor) {
+    private static McpTool withPagination(McpTool tool, int rowLimitFactor) {
         return withLimit(tool, rowLimitFactor).accepts("cursor", "The previous cursor.");
     }
 
@@ -220,12 +223,12 @@ final class McpDataTools {
         });
     }
 
-    private static ObjectNode page(String name, JsonNode result, McpToolInput input) {
+    private static ObjectNode formatPage(String name, JsonNode result, McpToolInput input) {
         return McpDataFormatters.list(name, result.path("data"), result.at("/metadata/cursor"), input);
     }
 
     /** Removes an empty string or object if one of its alternatives is given. Otherwise the empty value is kept. */
-    private static void dropUnused(ObjectNode payload, String name, String... alternatives) {
+    private static void dropEmptyIfAlternativeGiven(ObjectNode payload, String name, String... alternatives) {
         JsonNode value = payload.path(name);
         boolean isEmpty = value.isObject() ? value.isEmpty() : "".equals(value.textValue());
         if (isEmpty && Stream.of(alternatives).anyMatch(payload::has)) {
@@ -233,7 +236,7 @@ final class McpDataTools {
         }
     }
 
-    private static void textAsData(ObjectNode payload) {
+    private static void moveTextToData(ObjectNode payload) {
         if (payload.has("text") && payload.replace("data", payload.remove("text")) != null) {
             throw JsonObjectReader.invalid("'data' and 'text' exclude each other");
         }

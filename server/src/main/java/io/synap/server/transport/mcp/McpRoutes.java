@@ -55,7 +55,7 @@ public final class McpRoutes implements SubscriptionTransport {
                             map("error", ANY, "The error of JSON-RPC, with code and message.")));
 
     /** The lists change only with the caller's grants or the node's role. */
-    private static final long LISTS_CACHED_MILLIS = 60_000;
+    private static final long LIST_CACHE_TTL_MILLIS = 60_000;
 
     private static final String INSTRUCTIONS =
             "Synap stores keys, queues, rooms (streams of events) and logs. Every tool takes a tier that limits the"
@@ -71,7 +71,7 @@ public final class McpRoutes implements SubscriptionTransport {
     public McpRoutes(
             Loop loop, String version, McpSettings settings, McpToolMetrics metrics, McpLongPollRegistry longPolls) {
         this.loop = loop;
-        this.serverInfo = object().put("name", "synap").put("version", version);
+        this.serverInfo = newObjectNode().put("name", "synap").put("version", version);
         this.settings = settings;
         this.metrics = metrics;
         this.longPolls = longPolls;
@@ -89,7 +89,7 @@ public final class McpRoutes implements SubscriptionTransport {
     }
 
     private void handle(HttpServerExchange exchange) {
-        Predicate<McpTool> offered = toolFilter(exchange);
+        Predicate<McpTool> urlToolFilter = toolFilter(exchange);
         JsonNode message = MissingNode.getInstance();
         try {
             message = parse(exchange);
@@ -98,18 +98,18 @@ public final class McpRoutes implements SubscriptionTransport {
                 if (request.method().equals("notifications/cancelled")) {
                     longPolls.cancel(exchange.identity(), request.params().path("requestId"));
                 }
-                exchange.status(202);
+                exchange.setStatus(202);
             } else if (request.method().equals("tools/call")) {
-                callTool(exchange, request, offered);
+                callTool(exchange, request, urlToolFilter);
             } else if (request.method().equals("resources/read")) {
-                readResource(exchange, request, offered);
+                readResource(exchange, request, urlToolFilter);
             } else {
                 exchange.out()
                         .raw(request.response(
-                                handleMetadataRequest(request, offered.and(tool -> mayUse(exchange, tool)))));
+                                handleMetadataRequest(request, urlToolFilter.and(tool -> mayUse(exchange, tool)))));
             }
         } catch (JsonRpcException e) {
-            exchange.status(e.status())
+            exchange.setStatus(e.status())
                     .out()
                     .raw(e.response(JsonRpcRequest.idOf(message)).toString().getBytes(UTF_8));
         }
@@ -126,13 +126,13 @@ public final class McpRoutes implements SubscriptionTransport {
     /** Returns the tool filter that the URL's query options select. */
     private static Predicate<McpTool> toolFilter(HttpServerExchange exchange) {
         boolean readOnly = exchange.query().flag(READ_ONLY);
-        Predicate<McpTool> chosen = switch (exchange.query().textOrNull(TOOL_SET)) {
+        Predicate<McpTool> inToolSet = switch (exchange.query().textOrNull(TOOL_SET)) {
             case null -> _ -> true;
             case "logs" -> tool -> tool.command().family() == CommandFamily.LOGS;
             case "data" -> tool -> tool.command().family() != CommandFamily.LOGS;
             default -> throw JsonObjectReader.invalid("query parameter 'tools' must be logs or data");
         };
-        return chosen.and(tool -> !readOnly || !tool.command().writes());
+        return inToolSet.and(tool -> !readOnly || !tool.command().writes());
     }
 
     /** Whether the caller could execute the tool's command with some arguments. It does not count in the caller's quota. */
@@ -150,26 +150,26 @@ public final class McpRoutes implements SubscriptionTransport {
             case "server/discover" ->
                 request.cacheable(
                         serverDescription().putPOJO("supportedVersions", JsonRpcRequest.REVISIONS),
-                        LISTS_CACHED_MILLIS);
+                        LIST_CACHE_TTL_MILLIS);
             case "tools/list" ->
-                list(
+                buildListResult(
                         request,
                         "tools",
                         settings.catalogue().get().tools().stream()
                                 .filter(usable)
                                 .map(McpTool::definition));
             case "resources/list" ->
-                list(
+                buildListResult(
                         request,
                         "resources",
                         resources.filter(resource -> !resource.isTemplate()).map(McpResource::definition));
             case "resources/templates/list" ->
-                list(
+                buildListResult(
                         request,
                         "resourceTemplates",
                         resources.filter(McpResource::isTemplate).map(McpResource::definition));
             case String method when method.equals("initialize") && !request.stateless() -> initialize(request);
-            case String method when method.equals("ping") && !request.stateless() -> object();
+            case String method when method.equals("ping") && !request.stateless() -> newObjectNode();
             default -> throw request.unknownMethod();
         };
     }
@@ -183,29 +183,31 @@ public final class McpRoutes implements SubscriptionTransport {
     }
 
     private static ObjectNode serverDescription() {
-        ObjectNode result = object().put("instructions", INSTRUCTIONS);
-        result.putObject("capabilities").<ObjectNode>set("tools", object()).set("resources", object());
+        ObjectNode result = newObjectNode().put("instructions", INSTRUCTIONS);
+        result.putObject("capabilities")
+                .<ObjectNode>set("tools", newObjectNode())
+                .set("resources", newObjectNode());
         return result;
     }
 
-    private static ObjectNode list(JsonRpcRequest request, String name, Stream<ObjectNode> definitions) {
+    private static ObjectNode buildListResult(JsonRpcRequest request, String name, Stream<ObjectNode> definitions) {
         if (!request.params().path("cursor").asText("").isEmpty()) {
             throw JsonRpcRequest.invalid("the list has one page, so it takes no cursor");
         }
-        ObjectNode result = object();
+        ObjectNode result = newObjectNode();
         ArrayNode all = result.putArray(name);
         definitions.forEach(all::add);
-        return request.cacheable(result, LISTS_CACHED_MILLIS);
+        return request.cacheable(result, LIST_CACHE_TTL_MILLIS);
     }
 
-    private void callTool(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> offered) {
+    private void callTool(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> urlToolFilter) {
         String name = request.text("name");
         McpTool tool = settings.catalogue().get().tools().stream()
                 .filter(candidate -> candidate.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
                         JsonRpcRequest.invalid("no tool '" + JsonObjectReader.shorten(name) + "'; see tools/list"));
-        if (!offered.test(tool)) {
+        if (!urlToolFilter.test(tool)) {
             throw JsonRpcRequest.invalid("the options in this server's URL exclude the tool '" + name + "'");
         }
         JsonNode arguments = request.params().path("arguments");
@@ -217,16 +219,16 @@ public final class McpRoutes implements SubscriptionTransport {
         // If the call long-polls, register it so that a notifications/cancelled message can end the wait.
         exchange.setEarlyEndSignals(() -> longPolls.add(exchange.identity(), id));
         new McpToolCall(exchange, request, tool, metrics, settings)
-                .start(loop.commands(), arguments.isObject() ? arguments : object());
+                .start(loop.commands(), arguments.isObject() ? arguments : newObjectNode());
     }
 
-    private void readResource(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> offered) {
+    private void readResource(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> urlToolFilter) {
         String uri = request.text("uri");
         if (uri.length() > McpResource.URI_CHARS_MAX) {
             throw JsonRpcRequest.invalid("a URI has at most " + McpResource.URI_CHARS_MAX + " characters");
         }
         for (McpResource resource : settings.catalogue().get().resources()) {
-            ObjectNode arguments = offered.test(resource.tool()) ? resource.arguments(uri) : null;
+            ObjectNode arguments = urlToolFilter.test(resource.tool()) ? resource.arguments(uri) : null;
             if (arguments != null) {
                 new McpToolCall(exchange, request, resource.tool(), metrics, settings)
                         .start(loop.commands(), arguments);
@@ -236,7 +238,7 @@ public final class McpRoutes implements SubscriptionTransport {
         throw request.unknownResource(uri, "no such resource; see resources/templates/list");
     }
 
-    private static ObjectNode object() {
+    private static ObjectNode newObjectNode() {
         return JsonNodeFactory.instance.objectNode();
     }
 }

@@ -84,7 +84,7 @@ public record McpTool(
     }
 
     private Field commandArgument(String argument, String argumentDescription) {
-        for (Field field : command.arguments("").fields()) {
+        for (Field field : command.argumentsNotInPath("").fields()) {
             if (field.name().equals(argument)) {
                 return Field.field(argument, field.type(), argumentDescription);
             }

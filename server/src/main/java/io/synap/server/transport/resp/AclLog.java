@@ -45,7 +45,7 @@ public final class AclLog {
         RespEventLoop loop = connection.loop();
         add(
                 refusal,
-                loop.node().clock().millis(),
+                loop.node().wallClock().millis(),
                 RespClientListEntry.describe(connection, loop.access().now()));
     }
 

@@ -25,14 +25,15 @@ import org.slf4j.LoggerFactory;
  * Executes the individual commands of a MULTI/EXEC transaction or a Lua script. The caller has started the shard
  * transaction that makes them atomic. Confined to one event loop.
  *
- * <p>There are three entry points: {@link #execute} appends the reply to the client's output, {@link #capture} returns
- * it to a script, and {@link #check} tests a queued command in a dry run before EXEC executes anything.
+ * <p>There are three entry points: {@link #execute} appends the reply to the client's output, {@link #executeAndCaptureReply} returns
+ * it to a script, and {@link #checkInDryRun} tests a queued command in a dry run before EXEC executes anything.
  */
 public final class AtomicCommandExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(AtomicCommandExecutor.class);
 
     /** Commands without keys that use no shard. */
-    private static final Set<String> WITHOUT_SHARDS = Set.of("PING", "ECHO", "SELECT", "TIME", "UNWATCH", "ASKING");
+    private static final Set<String> COMMANDS_WITHOUT_SHARDS =
+            Set.of("PING", "ECHO", "SELECT", "TIME", "UNWATCH", "ASKING");
 
     /**
      * The writes that a script may still execute after one of its reads has failed, so that it can restore elements
@@ -65,11 +66,12 @@ public final class AtomicCommandExecutor {
      * Returns the shards that a command is known to use; bit i is shard i. A command without keys may use all local
      * shards.
      */
-    long shardsOf(CommandSpec spec, RespArguments arguments) {
+    long shardMaskOf(CommandSpec spec, RespArguments arguments) {
         if (spec.keys().hasKeys()) {
             return ShardRedirectCheck.shardsOf(spec.keys(), arguments);
         }
-        boolean usesNoShard = spec.family() == CommandFamily.PUBSUB || WITHOUT_SHARDS.contains(spec.redisName());
+        boolean usesNoShard =
+                spec.family() == CommandFamily.PUBSUB || COMMANDS_WITHOUT_SHARDS.contains(spec.redisName());
         return usesNoShard ? 0 : access.groups().servedShards();
     }
 
@@ -84,7 +86,8 @@ public final class AtomicCommandExecutor {
     boolean execute(RespCaller caller, RespArguments arguments) {
         reply.enterNested();
         try {
-            return run(caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
+            return executeOrReplyWithError(
+                    caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
         } finally {
             reply.leaveNested();
         }
@@ -96,19 +99,20 @@ public final class AtomicCommandExecutor {
      *
      * @param resp3 whether to encode the reply as RESP3
      */
-    public long capture(RespCaller caller, RespCommandEntry command, RespArguments arguments, boolean resp3) {
+    public long executeAndCaptureReply(
+            RespCaller caller, RespCommandEntry command, RespArguments arguments, boolean resp3) {
         boolean wasResp3 = reply.isResp3();
         reply.setProtocol(resp3);
         reply.enterNested();
         isCapturing = true;
         try {
-            var _ = run(caller, command, arguments);
+            var _ = executeOrReplyWithError(caller, command, arguments);
             // The mark is the start of this command's reply. Copy the reply, which rewind() then removes from the
             // client's output.
             long bytes = reply.bytesSinceMark();
             capturedLength = Math.toIntExact(bytes);
-            capturedReply.shrinkTo(Math.max(RETAINED_BYTES_MAX, capturedLength));
-            reply.copySinceMark(capturedReply.ensure(bytes, 0));
+            capturedReply.releaseIfLargerThan(Math.max(RETAINED_BYTES_MAX, capturedLength));
+            reply.copySinceMark(capturedReply.ensureCapacity(bytes, 0));
             return capturedReply.address();
         } finally {
             reply.rewind();
@@ -124,7 +128,7 @@ public final class AtomicCommandExecutor {
      *
      * @throws SynapException if the dry run rejects the command
      */
-    void check(RespCaller caller, RespArguments arguments, TransactionDryRun dryRun) {
+    void checkInDryRun(RespCaller caller, RespArguments arguments, TransactionDryRun dryRun) {
         RespCommandEntry command = Objects.requireNonNull(loop.commands().find(arguments));
         CommandSpec spec = command.spec();
         // Record each key of the command in the dry run. The fold's accumulator is unused.
@@ -133,10 +137,10 @@ public final class AtomicCommandExecutor {
             return none;
         });
         // SELECT always runs, so that the following commands are checked against the right database.
-        if (TransactionDryRun.needsCheck(access, spec, arguments.bytesFrom(1))
+        if (TransactionDryRun.needsDryRun(access, spec, arguments.totalLengthFrom(1))
                 || needsRoomPermissionCheck(caller.client(), spec, arguments)
                 || spec.redisName().equals("SELECT")) {
-            var _ = dryRun.check(spec, () -> runWithoutReply(caller, command, arguments));
+            var _ = dryRun.dryRunCommand(spec, () -> runWithoutReply(caller, command, arguments));
         }
         dryRun.endCommand(spec);
     }
@@ -146,12 +150,12 @@ public final class AtomicCommandExecutor {
      * separate check.
      */
     private boolean needsRoomPermissionCheck(RespClientState client, CommandSpec spec, RespArguments arguments) {
-        if (!TransactionDryRun.needsCheckOnRoom(spec, client.identity().permissions())) {
+        if (!TransactionDryRun.needsDryRunIfKeyIsRoom(spec, client.identity().permissions())) {
             return false;
         }
-        access.select(client.database());
+        access.selectDatabase(client.database());
         return RespKeyArguments.keys(spec.keys(), arguments, 0).stream()
-                .anyMatch(key -> access.rooms().exists(arguments.address(key), arguments.length(key)));
+                .anyMatch(key -> access.rooms().roomExists(arguments.address(key), arguments.length(key)));
     }
 
     private void runWithoutReply(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
@@ -179,7 +183,7 @@ public final class AtomicCommandExecutor {
 
     /** Passes an error reply to the innermost command. */
     void noteError(SynapException error) {
-        (depth == 0 ? loop.call() : contextsByDepth.get(depth - 1)).recordError(error);
+        (depth == 0 ? loop.commandContext() : contextsByDepth.get(depth - 1)).recordError(error);
     }
 
     /** Whether the reply of the command is for a script. */
@@ -187,9 +191,9 @@ public final class AtomicCommandExecutor {
         return isCapturing;
     }
 
-    /** Frees the last captured reply. */
-    public void endScript() {
-        capturedReply.shrinkTo(RETAINED_BYTES_MAX);
+    /** Shrinks the buffer for captured replies at the end of a script, which invalidates the last captured reply. */
+    public void shrinkCaptureBuffer() {
+        capturedReply.releaseIfLargerThan(RETAINED_BYTES_MAX);
     }
 
     public int capturedLength() {
@@ -199,13 +203,13 @@ public final class AtomicCommandExecutor {
     /**
      * Executes a command, and converts a failure to an error reply. Returns false if the reply exceeded the size limit.
      */
-    private boolean run(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
+    private boolean executeOrReplyWithError(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
         boolean replyFits = true;
         RespCommandContext call = pushContext();
         RespClientState client = caller.client();
         String enclosingCommand = client.lastCommand();
         int errorsBefore = reply.errorCount();
-        int operationsBefore = access.transaction().operations();
+        int operationsBefore = access.transaction().operationCount();
         access.transaction().beginCommand();
         try {
             call.begin(caller, arguments, command);
@@ -218,7 +222,7 @@ public final class AtomicCommandExecutor {
         } catch (SynapException e) {
             reply.rewind();
             // The command has written nothing, so the caller can retry it when the shard is free.
-            if (e instanceof ShardBusyException && access.transaction().operations() == operationsBefore) {
+            if (e instanceof ShardBusyException && access.transaction().operationCount() == operationsBefore) {
                 throw e;
             }
             if (e.code() == ErrorCode.NO_PERMISSION) {
@@ -255,12 +259,12 @@ public final class AtomicCommandExecutor {
     private static boolean isFailedRead(CommandSpec spec, SynapException error) {
         boolean readsOnly = spec.has(RedisCommandFlag.READONLY);
         return error.code() == ErrorCode.REPLY_TOO_LARGE
-                || ((readsOnly || spec.returnsData()) && ShardTransaction.stopsWrites(error, !readsOnly));
+                || ((readsOnly || spec.returnsData()) && ShardTransaction.blocksLaterWrites(error, !readsOnly));
     }
 
     private RespCommandContext pushContext() {
         if (depth == contextsByDepth.size()) {
-            contextsByDepth.add(loop.call().nested());
+            contextsByDepth.add(loop.commandContext().newNestedContext());
         }
         return contextsByDepth.get(depth++);
     }
@@ -279,7 +283,7 @@ public final class AtomicCommandExecutor {
     static boolean hasEffectsOutsideShards(CommandSpec spec) {
         return !spec.keys().hasKeys()
                 && !spec.has(RedisCommandFlag.READONLY)
-                && !WITHOUT_SHARDS.contains(spec.redisName());
+                && !COMMANDS_WITHOUT_SHARDS.contains(spec.redisName());
     }
 
     private void checkAndExecute(RespCommandContext call, RespCommandEntry command) {
@@ -290,8 +294,8 @@ public final class AtomicCommandExecutor {
                 .accessControl()
                 .recheckPermissions(command.spec(), call.caller().client());
         if (command.writes()) {
-            access.ensureServing();
-            access.ensureTransactionCapacity(command.spec().has(RedisCommandFlag.DENYOOM));
+            access.requireCanLogWrite();
+            access.admitTransactionWrite(command.spec().has(RedisCommandFlag.DENYOOM));
             if (isCapturing && !COMPENSATING_WRITES.contains(command.spec().redisName())) {
                 access.transaction().ensureNoFailedScriptRead();
             }
@@ -302,10 +306,10 @@ public final class AtomicCommandExecutor {
             }
         }
         // This begin and commit nest inside the caller's transaction.
-        access.begin(shardsOf(command.spec(), call.arguments()));
+        access.begin(shardMaskOf(command.spec(), call.arguments()));
         try {
             if (hasEffectsOutsideShards(command.spec())) {
-                access.transaction().markEffect();
+                access.transaction().markExternalEffect();
             }
             call.execute(command);
         } finally {

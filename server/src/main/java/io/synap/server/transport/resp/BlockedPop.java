@@ -26,7 +26,7 @@ final class BlockedPop implements BlockingCommand.Attempt {
         command = Objects.requireNonNull(call.loop().commands().find(arguments));
     }
 
-    /** See {@link RespCommandContext#block}. */
+    /** See {@link RespCommandContext#blockOnKeys}. */
     static void await(RespCommandContext call, ValueType type, int firstKey, int lastKey, long timeoutMillis) {
         List<byte[]> keys = IntStream.rangeClosed(firstKey, lastKey)
                 .mapToObj(call.arguments()::bytes)
@@ -42,7 +42,7 @@ final class BlockedPop implements BlockingCommand.Attempt {
     static boolean yieldToWaiters(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         ShardAccessor access = connection.loop().access();
         RespBlockReasons blockReasons = connection.blockReasons();
-        if (blockReasons.takeYieldedToWaiters() || !access.waiters().isServing()) {
+        if (blockReasons.takeYieldedToWaiters() || !access.waiters().isServingKeyWaiters()) {
             return false;
         }
         for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
@@ -50,7 +50,8 @@ final class BlockedPop implements BlockingCommand.Attempt {
             // can block on an oversized key.
             byte[] name = RawMemory.toArray(
                     arguments.address(key), Math.min(arguments.length(key), EncodedOperation.KEY_BYTES_MAX));
-            if (access.waiters().afterServing(access.database(), name, blockReasons::resumeAfterWaiters)) {
+            if (access.waiters()
+                    .tryDeferUntilWaitersServed(access.database(), name, blockReasons::resumeAfterWaiters)) {
                 blockReasons.add(RespBlockReasons.AWAITING_WAITERS);
                 return true;
             }
@@ -66,11 +67,11 @@ final class BlockedPop implements BlockingCommand.Attempt {
         }
         RespEventLoop loop = connection.loop();
         loop.shared().accessControl().recheckPermissions(command.spec(), connection.client());
-        loop.access().ensureServing();
+        loop.access().requireCanLogWrite();
         long before = reply.bytes();
-        loop.call().begin(connection, arguments, command);
-        loop.call().waiter(waiter);
-        loop.call().handle(command);
+        loop.commandContext().begin(connection, arguments, command);
+        loop.commandContext().setWaiter(waiter);
+        loop.commandContext().handle(command);
         // The handler writes no reply while the keys are still empty.
         return reply.bytes() > before;
     }

@@ -62,7 +62,7 @@ public final class BlockingCommand {
         this.eventLoop = call.loop().eventLoop();
         // XREAD changes nothing, so it can keep waiting on a follower.
         boolean needsLeader =
-                call.loop().node().leadership() != null && !call.name().equals("xread");
+                call.loop().node().leaderTracker() != null && !call.name().equals("xread");
         this.request = needsLeader ? RespRequestEncoder.encode(call.arguments()) : null;
         this.attempt = (reply, timedOut) -> {
             try {
@@ -70,7 +70,7 @@ public final class BlockingCommand {
             } catch (ShardNotServedException e) {
                 throw e.withSlotOf(names.stream());
             } catch (SynapException e) {
-                if (!needsLeader || !RespCommandDispatcher.isRoleChange(e.code())) {
+                if (!needsLeader || !RespCommandDispatcher.isRoleChangeError(e.code())) {
                     throw e;
                 }
                 // The command is about to be forwarded to the next leader.
@@ -130,7 +130,7 @@ public final class BlockingCommand {
         BlockingCommand blocking = new BlockingCommand(call, DataTypeStore.Kind.KEY, isSortedSet, keys, attempt);
         blocking.suspend(timeoutMillis);
         // An element may have arrived before the waiter was added.
-        blocking.waiter.trySoon();
+        blocking.waiter.scheduleAttempt();
         return blocking.waiter;
     }
 
@@ -175,17 +175,17 @@ public final class BlockingCommand {
             return false;
         }
         // There is no buffer memory for a reply, so retry when some is free.
-        if (!connection.buffers().mayGrow()) {
+        if (!connection.buffers().tryAdmitLargeReply()) {
             awaitsMemory = true;
             connection.blockReasons().whenMemoryAvailable(() -> {
                 awaitsMemory = false;
                 var _ = waiter.tryNow();
-                connection.releaseUnusedPermits();
+                connection.releaseOvercommitPermits();
             });
             return false;
         }
         boolean replied = connection.tryReply(suspended, 0, attempt);
-        connection.releaseUnusedPermits();
+        connection.releaseOvercommitPermits();
         return replied;
     }
 }

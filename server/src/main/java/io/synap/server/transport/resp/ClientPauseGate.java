@@ -114,7 +114,7 @@ public final class ClientPauseGate {
 
     private void reopen() {
         stop();
-        access.tick();
+        access.refreshClockAndBudget();
         if (waiting.isEmpty()) {
             return;
         }

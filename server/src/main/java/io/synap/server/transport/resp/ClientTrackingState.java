@@ -104,7 +104,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         RespArguments arguments = call.arguments();
         for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
             if (call.accessFilter().contains(call.argument(key))) {
-                notifier.track(this, call.key(key), arguments.length(key));
+                notifier.track(this, call.checkedKeyAddress(key), arguments.length(key));
             }
         }
     }
@@ -196,10 +196,10 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         long redirect = options.redirect;
         RespConnection target = redirect == 0 ? owner : connectionRegistry.byId(redirect);
         if (target != null && (redirect == 0 || mayRedirect(owner.client(), target.client()))) {
-            return target.client().invalidations(target);
+            return target.client().getOrCreateInvalidationQueue(target);
         }
         redirectBroken = true;
-        owner.client().invalidations(owner).addBrokenRedirect(redirect);
+        owner.client().getOrCreateInvalidationQueue(owner).addBrokenRedirect(redirect);
         return null;
     }
 }

@@ -68,17 +68,17 @@ final class ConnectionTimeoutSweeper {
      */
     private void sweep() {
         boolean failed = loop.node().failure() != null;
-        loop.access().tick();
-        loop.pushBuffers().trim();
+        loop.access().refreshClockAndBudget();
+        loop.pushBufferFactory().trim();
         loop.shared().statistics().sample(loop.node().engine().usedBytes());
-        LeaderTracker leadership = loop.node().leadership();
+        LeaderTracker leadership = loop.node().leaderTracker();
         boolean cutOff = leadership != null && leadership.links().isCutOff();
         // During a reload, the Raft library (Ratis) takes seconds to close. Disconnected clients can use another member
         // meanwhile.
         boolean reloading = leadership != null && leadership.links().isReloading();
         long idleTimeoutMillis = loop.shared().dynamicSettings().idleTimeoutMillis();
         for (RespConnection connection : connections.toArray(RespConnection[]::new)) {
-            long inactiveMillis = loop.now() - connection.client().activeMillis();
+            long inactiveMillis = loop.batchTimeMillis() - connection.client().lastActiveMillis();
             boolean isMonitor = loop.shared().monitors().contains(connection);
             boolean isListening = connection.client().isSubscriber() || isMonitor;
             // A client that waits for the server is not idle.
@@ -86,8 +86,9 @@ final class ConnectionTimeoutSweeper {
             RespClusterRoute route = connection.route();
             // For a relayed connection, the follower applies the idle timeout, not the leader. There, a client that
             // waits for the leader's replies or messages is not idle.
-            boolean isRelayedOrForwarding =
-                    route.isRelayed() || route.isForwarding() || route.hasUpstreamFlag(RelayCheckpoint.LISTENING);
+            boolean isRelayedOrForwarding = route.isRelayed()
+                    || route.hasForwardedRequestsInFlight()
+                    || route.hasUpstreamFlag(RelayCheckpoint.LISTENING);
             boolean idleTimedOut =
                     idleTimeoutMillis > 0 && inactiveMillis > idleTimeoutMillis && !isWaiting && !isRelayedOrForwarding;
             boolean waitsWithoutLeader = cutOff
@@ -113,7 +114,7 @@ final class ConnectionTimeoutSweeper {
             if (failed || reloading || idleTimedOut || closeTimedOut || accessRevoked || waitsWithoutLeader) {
                 connection.abort();
             } else {
-                connection.checkBuffers(loop.now());
+                connection.enforceBufferLimits(loop.batchTimeMillis());
             }
         }
     }

@@ -29,7 +29,7 @@ public final class CrossSlotCheck {
     static void check(RespClientState client, RespCommandEntry command, RespArguments arguments) {
         MultiExecTransaction transaction = client.transaction();
         if (!command.acceptsArgumentCount(arguments.count())
-                || (transaction == null && command.spec().keys().isAtMostOne())) {
+                || (transaction == null && command.spec().keys().hasAtMostOneKey())) {
             return;
         }
         int slot = slotOf(command, arguments);
@@ -37,7 +37,7 @@ public final class CrossSlotCheck {
             if (command.isExec()) {
                 slot = transaction.slot();
             } else if (command.isQueued(client)) {
-                transaction.slot(merge(transaction.slot(), slot));
+                transaction.setSlot(merge(transaction.slot(), slot));
             }
         }
         if (slot == SEVERAL) {

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 final class FastPath {
     private static final int CRLF_BYTES = 2;
 
-    /** The result of {@link #execute} for a request that the fast path does not execute. */
-    static final long NOT_FAST = 0;
+    /** The result of {@link #tryExecute} for a request that the fast path does not execute. */
+    static final long FALL_BACK = 0;
 
     /** The result if the operation log has no space for the request. */
     static final long LOG_FULL = -1;
@@ -63,7 +63,7 @@ final class FastPath {
      */
     private static final long XADD_HEADER = CaseInsensitiveNameTable.packWord("*0\r\n$4\r\n", 0);
 
-    private static final long COUNT_MASK = ~0xff00L;
+    private static final long IGNORE_COUNT_MASK = ~0xff00L;
 
     /** Like {@link #NAME_MASK}, for a four-letter name. */
     private static final long XADD_NAME_MASK = 0xff_ff_df_df_df_dfL;
@@ -87,7 +87,7 @@ final class FastPath {
      * After this many requests, the scan for keys stops if prefetching would not help, as when all of them use the same
      * key.
      */
-    private static final int SAME_KEY_REQUESTS = 4;
+    private static final int PREFETCH_SAMPLE_REQUESTS = 4;
 
     private static final int XADD_INDEX = CommandCatalogue.indexOf("XADD");
     private static final int SET_INDEX = CommandCatalogue.indexOf("SET");
@@ -108,7 +108,7 @@ final class FastPath {
     private long appendedIdMillis;
 
     /** The sequence part of the ID that the last XADD generated. */
-    private long appendedIdNumber;
+    private long appendedIdSequence;
 
     private @Nullable RespClientState client;
     private boolean checksAccess;
@@ -142,7 +142,8 @@ final class FastPath {
         this.metrics = metrics;
         this.prefetcher = access.newPrefetcher();
         this.valueBytesMax = settings.limits().bulkBytesMax();
-        this.streamService = new StreamService(access, settings.eventBytesMax()).onAppended(metrics::recordAppend);
+        this.streamService =
+                new StreamService(access, settings.eventBytesMax()).withAppendListener(metrics::recordAppend);
     }
 
     /**
@@ -175,15 +176,15 @@ final class FastPath {
      * Returns whether access control allows a command, and charges the rate limit. The general path sends the error for
      * a refused command.
      */
-    private boolean authorizeAndCharge(int command) {
+    private boolean authorizeAndCharge(int commandIndex) {
         if (!checksAccess) {
             return true;
         }
-        if (client == null || accessControl.refusal(CommandCatalogue.ALL.get(command), client) != null) {
+        if (client == null || accessControl.refusal(CommandCatalogue.ALL.get(commandIndex), client) != null) {
             return false;
         }
         // If the request falls back to the general path, this mark prevents a second charge.
-        client.rateLimitCharged(true);
+        client.setRateLimitCharged(true);
         return true;
     }
 
@@ -191,7 +192,7 @@ final class FastPath {
     private void recordExecuted(String command) {
         lastCommand = command;
         if (checksAccess && client != null) {
-            client.rateLimitCharged(false);
+            client.setRateLimitCharged(false);
         }
     }
 
@@ -205,7 +206,7 @@ final class FastPath {
                 break;
             }
             position = next;
-            if (requests == SAME_KEY_REQUESTS && !prefetcher.isUseful(access.database())) {
+            if (requests == PREFETCH_SAMPLE_REQUESTS && !prefetcher.isUseful(access.database())) {
                 // A batch that uses a single small key gains nothing from prefetching.
                 position = end;
             }
@@ -237,9 +238,9 @@ final class FastPath {
         int count = parsedLength;
         long nameAddress =
                 afterArrayHeader == 0 || count > PREFETCH_ARGUMENTS_MAX ? 0 : parseBulkLength(afterArrayHeader, end);
-        long arguments = nameAddress + parsedLength + CRLF_BYTES;
+        long argumentsAddress = nameAddress + parsedLength + CRLF_BYTES;
         RespCommandEntry command =
-                nameAddress == 0 || arguments > end ? null : commands.find(nameAddress, parsedLength);
+                nameAddress == 0 || argumentsAddress > end ? null : commands.find(nameAddress, parsedLength);
         if (command == null || command.spec().domain() != PermissionDomain.KV) {
             return 0;
         }
@@ -248,7 +249,7 @@ final class FastPath {
         int keyPosition = keys.first() == 0 && keys.countAt() > 0 ? keys.countAt() + 1 : keys.first();
         return keyPosition == 0 || keyPosition >= count
                 ? 0
-                : prefetchFromArguments(arguments, end, count - 1, keyPosition - 1, command.memberIndex() - 1);
+                : prefetchFromArguments(argumentsAddress, end, count - 1, keyPosition - 1, command.memberIndex() - 1);
     }
 
     /**
@@ -259,18 +260,18 @@ final class FastPath {
     private long prefetchFromArguments(long start, long end, int arguments, int keyIndex, int memberIndex) {
         long position = start;
         for (int i = 0; i < arguments; i++) {
-            long argument = parseBulkLength(position, end);
-            position = argument + parsedLength + CRLF_BYTES;
-            if (argument == 0 || position > end) {
+            long argumentAddress = parseBulkLength(position, end);
+            position = argumentAddress + parsedLength + CRLF_BYTES;
+            if (argumentAddress == 0 || position > end) {
                 return 0;
             }
             if (i == keyIndex && parsedLength > EncodedOperation.KEY_BYTES_MAX) {
                 return 0;
             }
             if (i == keyIndex) {
-                prefetcher.add(argument, parsedLength);
+                prefetcher.add(argumentAddress, parsedLength);
             } else if (i == memberIndex && i > keyIndex) {
-                prefetcher.addMember(argument, parsedLength);
+                prefetcher.addMember(argumentAddress, parsedLength);
             }
         }
         return position;
@@ -287,27 +288,27 @@ final class FastPath {
     private static boolean isXadd(long position) {
         int count = RawMemory.getByte(position + 1);
         return (RawMemory.getLong(position + 8) & XADD_NAME_MASK) == XADD_NAME
-                && (RawMemory.getLong(position) & COUNT_MASK) == (XADD_HEADER & COUNT_MASK)
+                && (RawMemory.getLong(position) & IGNORE_COUNT_MASK) == (XADD_HEADER & IGNORE_COUNT_MASK)
                 && (count == '5' || count == '7' || count == '9');
     }
 
-    /** Executes the request and returns the address after it, or {@link #NOT_FAST} or {@link #LOG_FULL}. */
-    long execute(long start, long end) {
+    /** Executes the request and returns the address after it, or {@link #FALL_BACK} or {@link #LOG_FULL}. */
+    long tryExecute(long start, long end) {
         if (end - start < REQUEST_BYTES_MIN) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         if (isGet(start)) {
-            return get(start + PREFIX_BYTES, end);
+            return tryGet(start + PREFIX_BYTES, end);
         }
         if (isSet(start)) {
-            return set(start + PREFIX_BYTES, end);
+            return trySet(start + PREFIX_BYTES, end);
         }
         if (isXadd(start)) {
             // The second byte is the argument count as an ASCII digit. After XADD, the room and "*", each field takes
             // two arguments.
-            return xadd(start + XADD_PREFIX_BYTES, end, (RawMemory.getByte(start + 1) - '3') / 2);
+            return tryXadd(start + XADD_PREFIX_BYTES, end, (RawMemory.getByte(start + 1) - '3') / 2);
         }
-        return NOT_FAST;
+        return FALL_BACK;
     }
 
     /** The last command that was executed since the previous call; null if there was none. */
@@ -318,33 +319,33 @@ final class FastPath {
         return name;
     }
 
-    private long get(long position, long end) {
+    private long tryGet(long position, long end) {
         long keyAddress = parseBulkLength(position, end);
         int keyLength = parsedLength;
         long next = keyAddress + keyLength + CRLF_BYTES;
         if (keyAddress == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || next > end) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         if (!canReadAllKeys && !permissions.allows(PermissionDomain.KV, Permission.READ, keyAddress, keyLength)) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         if (!authorizeAndCharge(GET_INDEX)) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         // This locks the key's shard until access.close(). The address is 0 if the key does not exist.
         long entryAddress = access.openEntry(keyAddress, keyLength);
         try {
             if (entryAddress == 0) {
                 // The name belongs to a room (a stream), so the general path decides the reply.
-                if (access.rooms().find(access.lockedShard(), keyAddress, keyLength) != null) {
-                    return NOT_FAST;
+                if (access.rooms().findVisibleRoom(access.lockedShard(), keyAddress, keyLength) != null) {
+                    return FALL_BACK;
                 }
                 access.notifyKeyMiss(keyAddress, keyLength);
                 reply.nullBulk();
                 metrics.recordMiss(GET_INDEX);
                 counters.calls[GET_INDEX]++;
             } else if (!KeyValueEntry.isSmallString(entryAddress)) {
-                return NOT_FAST;
+                return FALL_BACK;
             } else {
                 reply.smallValue(entryAddress);
                 metrics.recordSuccess(GET_INDEX);
@@ -357,27 +358,27 @@ final class FastPath {
         return next;
     }
 
-    private long set(long position, long end) {
+    private long trySet(long position, long end) {
         long keyAddress = parseBulkLength(position, end);
         int keyLength = parsedLength;
         if (keyAddress == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || keyAddress + keyLength > end) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         if (!canWriteAllKeys && !permissions.allows(PermissionDomain.KV, Permission.WRITE, keyAddress, keyLength)) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         long valueAddress = parseBulkLength(keyAddress + keyLength + CRLF_BYTES, end);
         int valueLength = parsedLength;
         long next = valueAddress + valueLength + CRLF_BYTES;
         if (valueAddress == 0 || valueLength > valueBytesMax || next > end) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         long bytes = EncodedOperation.HEADER_BYTES + keyLength + (long) valueLength;
         if (!access.hasLogSpace(bytes)) {
             return LOG_FULL;
         }
         if (!authorizeAndCharge(SET_INDEX)) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         // Encode the SET as a log operation (header, key, value), which write() applies and logs.
         long operationAddress = access.scratch(bytes);
@@ -408,7 +409,7 @@ final class FastPath {
         return next;
     }
 
-    private long xadd(long start, long end, int fieldCount) {
+    private long tryXadd(long start, long end, int fieldCount) {
         long roomAddress = parseBulkLength(start, end);
         int roomLength = parsedLength;
         long position = roomAddress + roomLength + CRLF_BYTES;
@@ -416,20 +417,20 @@ final class FastPath {
                 || roomLength > EncodedOperation.KEY_BYTES_MAX
                 || end - position < Long.BYTES
                 || (RawMemory.getLong(position) & AUTOMATIC_ID_MASK) != AUTOMATIC_ID) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         if (access.isReservedRoom(roomAddress, roomLength)
                 || (!canAppendToAllRooms
                         && !permissions.allows(PermissionDomain.STREAM, Permission.WRITE, roomAddress, roomLength))) {
-            return NOT_FAST;
+            return FALL_BACK;
         }
         access.beginCommand();
         streamService.beginAppend(roomAddress, roomLength, /* create= */ false).beginEvent();
         position += AUTOMATIC_ID_BYTES;
         for (int i = 0; i < fieldCount; i++) {
-            position = readField(position, end);
+            position = parseAndAppendField(position, end);
             if (position == 0) {
-                return NOT_FAST;
+                return FALL_BACK;
             }
         }
         if (!access.hasLogSpace(EncodedOperation.HEADER_BYTES + roomLength + streamService.encodedBytes())) {
@@ -438,10 +439,10 @@ final class FastPath {
         if (!authorizeAndCharge(XADD_INDEX)
                 || streamService.append(appendResultSink).rejection() != null) {
             // Nothing has changed: the general path creates the room or replies with the error.
-            return NOT_FAST;
+            return FALL_BACK;
         }
-        reply.advanceTo(
-                StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), appendedIdMillis, appendedIdNumber));
+        reply.advanceTo(StreamIdCodec.putBulk(
+                reply.reserve(StreamIdCodec.BULK_BYTES_MAX), appendedIdMillis, appendedIdSequence));
         metrics.setResourceName(roomAddress, roomLength);
         metrics.recordSuccess(XADD_INDEX);
         counters.calls[XADD_INDEX]++;
@@ -450,7 +451,7 @@ final class FastPath {
     }
 
     /** Reads a field of an event. Returns the address after it, 0 if it is incomplete or too large. */
-    private long readField(long position, long end) {
+    private long parseAndAppendField(long position, long end) {
         long nameAddress = parseBulkLength(position, end);
         int nameLength = parsedLength;
         long valueAddress = nameAddress == 0 ? 0 : parseBulkLength(nameAddress + nameLength + CRLF_BYTES, end);
@@ -465,7 +466,7 @@ final class FastPath {
 
     private void recordAppendedId(long eventAddress) {
         appendedIdMillis = StoredStreamEvent.idMillis(eventAddress);
-        appendedIdNumber = StoredStreamEvent.idNumber(eventAddress);
+        appendedIdSequence = StoredStreamEvent.idNumber(eventAddress);
     }
 
     /**

@@ -54,7 +54,7 @@ final class InProcessRespCall implements RespCaller {
 
     private boolean firstSliceDone;
     /** The bytes reserved in the {@link RequestHeapBudget} for a reply that is still being built. */
-    private final HeapReservation heap = new HeapReservation();
+    private final HeapReservation partialReplyReservation = new HeapReservation();
 
     InProcessRespCall(
             InProcessRespExecutor executor,
@@ -87,8 +87,8 @@ final class InProcessRespCall implements RespCaller {
     private void executeSlice() {
         RespArguments parsed = executor.parse(arguments);
         RespCommandEntry command = executor.find(parsed);
-        RespCommandContext call = loop.call();
-        long changesBefore = access.changes();
+        RespCommandContext call = loop.commandContext();
+        long changesBefore = access.effectCount();
         RespReplyEncoder reply = beginReply();
         awaitsLogSpace = command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(parsed));
         try (var _ = loop.scope().enter(client)) {
@@ -96,27 +96,27 @@ final class InProcessRespCall implements RespCaller {
             if (!awaitsLogSpace) {
                 call.handle(command);
             }
-            hasScriptEffects =
-                    command.spec().isScriptThatMayWrite() && (suspension != null || access.changes() != changesBefore);
+            hasScriptEffects = command.spec().isScriptThatMayWrite()
+                    && (suspension != null || access.effectCount() != changesBefore);
             if (!awaitsLogSpace && !call.isPostponed() && suspension == null) {
                 complete(reply);
             }
         } finally {
-            hasChangedData |= access.changes() != changesBefore;
+            hasChangedData |= access.effectCount() != changesBefore;
             progress = call.takeProgress();
             reply.discard();
         }
         if (result.isDone()) {
             releaseResources();
         } else if (suspension == null) {
-            postpone();
+            scheduleNextSlice();
         }
     }
 
     /**
      * Writes all elements of a streamed reply at once, and fails as soon as there are more than a result may contain.
      */
-    static void writeLimited(StreamedReplyElements elements, RespReplyEncoder reply) {
+    static void writeAllWithinLimit(StreamedReplyElements elements, RespReplyEncoder reply) {
         try (elements) {
             for (int count = 0; elements.writeNext(reply); count++) {
                 if (count > RedisCommandBridge.VALUES_MAX) {
@@ -127,8 +127,8 @@ final class InProcessRespCall implements RespCaller {
     }
 
     private RespReplyEncoder beginReply() {
-        RespReplyEncoder reply = loop.call().reply();
-        reply.begin(client.isResp3(), executor.replyBytesMax());
+        RespReplyEncoder reply = loop.commandContext().reply();
+        reply.beginBatch(client.isResp3(), executor.replyBytesMax());
         reply.mark();
         reply.beginCommand();
         return reply;
@@ -138,7 +138,7 @@ final class InProcessRespCall implements RespCaller {
      * Schedules the next slice. If the write-ahead log is full before the command has started, it throws instead, so
      * that the caller retries the whole request.
      */
-    private void postpone() {
+    private void scheduleNextSlice() {
         SlicedCommandProgress currentProgress = progress;
         if (awaitsLogSpace && currentProgress == null && !firstSliceDone) {
             throw new WalFullException();
@@ -148,16 +148,16 @@ final class InProcessRespCall implements RespCaller {
             setPartialReplyBytes(currentProgress.partialReplyBytes());
         }
         if (awaitsLogSpace) {
-            access.whenLogSpace(() -> loop.eventLoop().execute(() -> runDeferred(this::executeSlice)));
+            access.whenLogSpace(() -> loop.eventLoop().execute(() -> runStepRetryingIfBusy(this::executeSlice)));
         } else {
-            EventLoopTimeSlices.scheduleNext(loop.eventLoop(), () -> runDeferred(this::executeSlice));
+            EventLoopTimeSlices.scheduleNext(loop.eventLoop(), () -> runStepRetryingIfBusy(this::executeSlice));
         }
     }
 
     /** Runs a step from its own event loop task, in the scope of the client. Retries the step if a shard is busy. */
-    private void runDeferred(Runnable step) {
+    private void runStepRetryingIfBusy(Runnable step) {
         // Refresh the cached time that commands see.
-        access.tick();
+        access.refreshClockAndBudget();
         access.beginCommand();
         try (var _ = loop.scope().enter(client)) {
             step.run();
@@ -166,7 +166,7 @@ final class InProcessRespCall implements RespCaller {
             if (e.isOverdue() && !hasChangedData) {
                 failed(e);
             } else {
-                e.retry(loop.eventLoop(), hasChangedData, () -> runDeferred(step));
+                e.retry(loop.eventLoop(), hasChangedData, () -> runStepRetryingIfBusy(step));
             }
         } catch (RuntimeException e) {
             failed(e);
@@ -181,12 +181,12 @@ final class InProcessRespCall implements RespCaller {
      */
     void reserveReplyMemory(RespReplyEncoder reply) {
         if (reply.bytes() > RedisCommandBridge.UNCOUNTED_BYTES) {
-            replyReservation.accept(toArray(reply));
+            replyReservation.accept(copyReplyWithinLimit(reply));
         }
     }
 
     private void complete(RespReplyEncoder reply) {
-        byte[] encoded = toArray(reply);
+        byte[] encoded = copyReplyWithinLimit(reply);
         // A RESP reply that starts with '-' is an error.
         result.complete(hasScriptEffects && encoded[0] == '-' ? toNonRetryableError(encoded) : encoded);
     }
@@ -201,7 +201,7 @@ final class InProcessRespCall implements RespCaller {
                 : error;
     }
 
-    private byte[] toArray(RespReplyEncoder reply) {
+    private byte[] copyReplyWithinLimit(RespReplyEncoder reply) {
         // One reply may use at most a quarter of the process-wide heap budget for requests.
         if (reply.bytes() > Math.min(executor.replyBytesMax(), RequestHeapBudget.GLOBAL.bytesMax() / 4)) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
@@ -253,13 +253,13 @@ final class InProcessRespCall implements RespCaller {
     }
 
     @Override
-    public void awaitLogSpace() {
+    public void postponeUntilLogSpace() {
         awaitsLogSpace = true;
     }
 
-    /** Makes {@link #postpone} schedule the next slice without waiting for log space. */
+    /** Makes {@link #scheduleNextSlice} schedule the next slice without waiting for log space. */
     @Override
-    public void awaitTimeSlice() {
+    public void postponeToNextSlice() {
         awaitsLogSpace = false;
     }
 
@@ -277,7 +277,7 @@ final class InProcessRespCall implements RespCaller {
     @Override
     public boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
         loop.eventLoop()
-                .execute(() -> runDeferred(() -> {
+                .execute(() -> runStepRetryingIfBusy(() -> {
                     RespReplyEncoder reply = beginReply();
                     try {
                         var _ = attempt.tryReply(reply, /* timedOut= */ true);
@@ -300,7 +300,7 @@ final class InProcessRespCall implements RespCaller {
         if (bytes > executor.replyBytesMax()) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
-        heap.resize(bytes);
+        partialReplyReservation.resize(bytes);
     }
 
     @Override

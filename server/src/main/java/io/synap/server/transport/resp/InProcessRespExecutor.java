@@ -45,9 +45,9 @@ final class InProcessRespExecutor implements RedisCommandBridge {
             ConnectionState connection,
             Consumer<byte[]> replyReservation) {
         RespClientState state = new RespClientState(
-                client.clientId(), client.authState().host() + ":0", "", loop.now(), client.identity());
-        state.resp3(connection.resp3());
-        state.select(connection.database());
+                client.clientId(), client.authState().host() + ":0", "", loop.batchTimeMillis(), client.identity());
+        state.setResp3(connection.resp3());
+        state.selectDatabase(connection.database());
         return new InProcessRespCall(this, loop, state, arguments, replyReservation).start();
     }
 
@@ -92,8 +92,8 @@ final class InProcessRespExecutor implements RedisCommandBridge {
         for (byte[] argument : arguments) {
             bytes += ReplyBuffer.HEADER_BYTES_MAX + argument.length + 2;
         }
-        request.shrinkTo(Math.max(RETAINED_BUFFER_BYTES_MAX, Math.toIntExact(bytes)));
-        long start = request.ensure(bytes, 0);
+        request.releaseIfLargerThan(Math.max(RETAINED_BUFFER_BYTES_MAX, Math.toIntExact(bytes)));
+        long start = request.ensureCapacity(bytes, 0);
         long at = putHeader(start, '*', arguments.size());
         for (byte[] argument : arguments) {
             at = putHeader(at, '$', argument.length);

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called.
  *
- * <p>{@link #add} copies each command off-heap, and accumulates the shards and the write-ahead log space that it needs.
+ * <p>{@link #enqueue} copies each command off-heap, and accumulates the shards and the write-ahead log space that it needs.
  * {@link #execute} locks those shards, checks the watched keys, and runs the commands. If a later command could be
  * refused after an earlier one has taken effect, a dry run checks all commands first.
  */
@@ -56,7 +56,7 @@ public final class MultiExecTransaction {
     /** Sums the queued commands' sizes and key counts, for the admission check at EXEC. */
     private final TransactionAdmission admission = new TransactionAdmission();
 
-    private int count;
+    private int commandCount;
     private long queuedBytes;
     private long allocatedBytes;
 
@@ -84,12 +84,12 @@ public final class MultiExecTransaction {
     /** Whether a command can be refused after another one has changed something. */
     private boolean needsDryRun;
 
-    int count() {
-        return count;
+    int commandCount() {
+        return commandCount;
     }
 
     /** Returns the off-heap bytes allocated for the queued commands. */
-    long capacity() {
+    long allocatedBytes() {
         return allocatedBytes;
     }
 
@@ -103,12 +103,12 @@ public final class MultiExecTransaction {
         return slot;
     }
 
-    void slot(int mergedSlot) {
+    void setSlot(int mergedSlot) {
         slot = mergedSlot;
     }
 
     /** Marks the transaction as failed after a command was refused, so that EXEC executes nothing. */
-    void fail() {
+    void markFailedAndRelease() {
         failed = true;
         release();
     }
@@ -120,9 +120,9 @@ public final class MultiExecTransaction {
     /**
      * Queues a copy of the current command, which must have passed access control.
      *
-     * @throws SynapException if the command is refused; the caller must then call {@link #fail}
+     * @throws SynapException if the command is refused; the caller must then call {@link #markFailedAndRelease}
      */
-    void add(RespCommandContext call, RespCommandEntry command) {
+    void enqueue(RespCommandContext call, RespCommandEntry command) {
         CommandSpec spec = command.spec();
         RespArguments arguments = call.arguments();
         if (command.handler() instanceof SubcommandDispatcher subcommands) {
@@ -134,12 +134,12 @@ public final class MultiExecTransaction {
         }
         if (!call.accessFilter().allowsAllNames()) {
             // Throws if the client may not access one of the keys.
-            RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
+            RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::checkedKeyAddress);
         }
         if (command.publishes()) {
             call.requirePublish(command.publishesToRoom());
         }
-        long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
+        long size = Integer.BYTES * (1L + arguments.count()) + arguments.totalLengthFrom(0);
         if (spec.has(RedisCommandFlag.DENYOOM)) {
             // As in Redis, a command that can grow the data is refused already when it is queued, if memory is full.
             call.access().admitEntry(size, 0, 0);
@@ -156,8 +156,8 @@ public final class MultiExecTransaction {
         // A dry run is needed if an earlier command has effects, and this command could be refused at execution.
         needsDryRun = needsDryRun
                 || ((writesOrPublishes() || hasEffectsOutsideShards)
-                        && (TransactionDryRun.needsCheck(call.access(), spec, size)
-                                || TransactionDryRun.needsCheckOnRoom(
+                        && (TransactionDryRun.needsDryRun(call.access(), spec, size)
+                                || TransactionDryRun.needsDryRunIfKeyIsRoom(
                                         spec, call.caller().client().identity().permissions())));
         hasEffectsOutsideShards |= AtomicCommandExecutor.hasEffectsOutsideShards(spec);
         boolean hasUndeclaredKeys = COMMANDS_WITH_UNDECLARED_KEYS.contains(spec.redisName());
@@ -165,7 +165,7 @@ public final class MultiExecTransaction {
                 ? RespCommandEntry.logBytes(arguments)
                 : 0;
         publishes |= command.publishes();
-        long commandShards = call.loop().atomicExecutor().shardsOf(spec, arguments);
+        long commandShards = call.loop().atomicExecutor().shardMaskOf(spec, arguments);
         usesAllShards |=
                 hasUndeclaredKeys || (commandShards != 0 && !spec.keys().hasKeys());
         if (spec.keys().hasKeys() && commandShards != 0) {
@@ -191,7 +191,7 @@ public final class MultiExecTransaction {
         }
         chunk.writerIndex(chunk.writerIndex() + size);
         queuedBytes += size;
-        count++;
+        commandCount++;
     }
 
     /**
@@ -204,8 +204,8 @@ public final class MultiExecTransaction {
     public void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
         ShardAccessor access = call.access();
         long declaredShards = shardMask | (watch == null ? 0 : watch.shards());
-        access.ensureServed(declaredShards, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);
-        if (logBytes > 0 && !call.hasLogSpace(logBytes)) {
+        access.requireShardsServed(declaredShards, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);
+        if (logBytes > 0 && !call.ensureLogSpaceOrPostpone(logBytes)) {
             return;
         }
         admission.check(access);
@@ -225,8 +225,8 @@ public final class MultiExecTransaction {
         } catch (HistoryMissException e) {
             // A command needs stream history that is not in memory. EXEC is retried from its first command once that is
             // loaded, so the connection state is restored.
-            call.caller().client().select(database);
-            call.reply().limit(replyLimit);
+            call.caller().client().selectDatabase(database);
+            call.reply().setLimit(replyLimit);
             throw e;
         } finally {
             access.commit();
@@ -242,19 +242,19 @@ public final class MultiExecTransaction {
         int database = call.caller().client().database();
         long limit = call.reply().limit();
         RespArguments arguments = new RespArguments();
-        call.reply().limit(replyBytesMax(call));
+        call.reply().setLimit(replyBytesMax(call));
         try (var dryRun = new TransactionDryRun(call.access())) {
             for (ByteBuf chunk : chunks) {
                 long commandAddress = DirectBufferAddresses.of(chunk);
                 for (long end = commandAddress + chunk.writerIndex(); commandAddress < end; ) {
                     commandAddress = readCommand(commandAddress, arguments);
-                    call.loop().atomicExecutor().check(call.caller(), arguments, dryRun);
+                    call.loop().atomicExecutor().checkInDryRun(call.caller(), arguments, dryRun);
                 }
             }
         } finally {
-            call.caller().client().select(database);
-            call.access().select(database);
-            call.reply().limit(limit);
+            call.caller().client().selectDatabase(database);
+            call.access().selectDatabase(database);
+            call.reply().setLimit(limit);
         }
     }
 
@@ -276,26 +276,27 @@ public final class MultiExecTransaction {
     private void executeAll(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
         long limit = reply.limit();
-        long memoryBefore = reply.memoryBytes();
+        long memoryBefore = reply.finishedPartsMemoryBytes();
         long allowedBytes = replyBytesMax(call);
         String refusal = null;
         RespArguments arguments = new RespArguments();
         reply.disableLimit();
-        reply.array(count);
+        reply.array(commandCount);
         for (ByteBuf chunk : chunks) {
             long commandAddress = DirectBufferAddresses.of(chunk);
             for (long end = commandAddress + chunk.writerIndex(); commandAddress < end; ) {
                 commandAddress = readCommand(commandAddress, arguments);
-                reply.limit(allowedBytes - (reply.memoryBytes() - memoryBefore));
+                reply.setLimit(allowedBytes - (reply.finishedPartsMemoryBytes() - memoryBefore));
                 if (refusal != null) {
                     reply.error(refusal);
-                } else if (!executeOne(call, arguments) || reply.memoryBytes() - memoryBefore > allowedBytes) {
+                } else if (!executeOne(call, arguments)
+                        || reply.finishedPartsMemoryBytes() - memoryBefore > allowedBytes) {
                     refusal = "ERR not executed: the replies exceed "
                             + (allowedBytes == limit ? "resp.output_buffer_bytes_max" : "limits.transaction_bytes_max");
                 }
             }
         }
-        reply.limit(limit);
+        reply.setLimit(limit);
     }
 
     /** Executes one queued command. Returns false if its reply is too large. */
@@ -334,7 +335,7 @@ public final class MultiExecTransaction {
     }
 
     /** Replies to a refused EXEC, which ends the transaction. */
-    static void abort(RespClientState client, RespReplyEncoder reply, SynapException reason) {
+    static void discardAndReplyWithError(RespClientState client, RespReplyEncoder reply, SynapException reason) {
         client.endTransaction();
         ErrorCode code = reason.code();
         // Cluster and server errors keep their own prefix. All other errors become EXECABORT.

@@ -62,7 +62,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (receivedBytes == 0) {
             context = ctx;
-            connection.client().replyMode(replyMode);
+            connection.client().setReplyMode(replyMode);
         }
         receivedBytes += ((ByteBuf) message).readableBytes();
         ctx.fireChannelRead(message);
@@ -144,7 +144,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
         RespEventLoop loop = connection.loop();
         // A healthy leader is closing the connection on purpose. The CLOSE frame tells the follower to disconnect the
         // client instead of failing over.
-        if (context != null && !releasing && !loop.isStopped() && loop.node().refusal() == null) {
+        if (context != null && !releasing && !loop.isStopped() && loop.node().writeRefusal() == null) {
             var _ = ctx.writeAndFlush(ctx.alloc().directBuffer(Integer.BYTES).writeInt(RelayCheckpoint.CLOSE));
         }
         context = null;

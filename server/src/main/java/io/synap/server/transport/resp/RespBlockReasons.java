@@ -82,7 +82,7 @@ public final class RespBlockReasons {
     /** Clears a reason and resumes the connection. The time spent blocked does not count as idle time. */
     void resumeAfter(int reason) {
         remove(reason);
-        connection.client().markActive(connection.loop().now());
+        connection.client().markActive(connection.loop().batchTimeMillis());
         connection.resume();
     }
 
@@ -115,12 +115,12 @@ public final class RespBlockReasons {
 
     /** Applies backpressure to a connection that has large buffers while memory is short. */
     void throttle() {
-        if (!isBlocked() && !connection.buffers().mayContinue()) {
+        if (!isBlocked() && !connection.buffers().tryAdmitMoreInput()) {
             add(AWAITING_MEMORY);
             poll(
                     () -> {
-                        connection.checkBuffers(connection.loop().now());
-                        return connection.buffers().mayContinue();
+                        connection.enforceBufferLimits(connection.loop().batchTimeMillis());
+                        return connection.buffers().tryAdmitMoreInput();
                     },
                     () -> resumeAfter(AWAITING_MEMORY));
         }
@@ -128,7 +128,7 @@ public final class RespBlockReasons {
 
     /** Runs an action in a later event loop iteration, once the buffers may grow or the connection is closing. */
     void whenMemoryAvailable(Runnable action) {
-        poll(connection.buffers()::mayGrow, action);
+        poll(connection.buffers()::tryAdmitLargeReply, action);
     }
 
     private void poll(BooleanSupplier condition, Runnable action) {
@@ -144,7 +144,7 @@ public final class RespBlockReasons {
 
     /** Schedules the next time slice of a long command, as soon as the connection's buffers may grow. */
     void nextSlice(Runnable slice) {
-        if (connection.buffers().mayGrow()) {
+        if (connection.buffers().tryAdmitLargeReply()) {
             EventLoopTimeSlices.scheduleNext(eventLoop, slice);
         } else {
             whenMemoryAvailable(slice);

@@ -13,10 +13,10 @@ public interface RespCaller {
     SlicedCommandProgress progress();
 
     /** Calls the current command again when the operation log has space. */
-    void awaitLogSpace();
+    void postponeUntilLogSpace();
 
     /** Yields to other clients, and then calls the current command again. */
-    void awaitTimeSlice();
+    void postponeToNextSlice();
 
     /** Suspends the current command. No further command runs until it has its reply. */
     SuspendedCommand suspend();

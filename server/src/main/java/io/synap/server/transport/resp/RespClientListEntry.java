@@ -18,7 +18,7 @@ public record RespClientListEntry(
                 client.name(),
                 client.lastCommand(),
                 (nowMillis - client.createdMillis()) / 1000,
-                Math.max(0, nowMillis - client.activeMillis()) / 1000);
+                Math.max(0, nowMillis - client.lastActiveMillis()) / 1000);
     }
 
     /** The line of a connection in CLIENT LIST. */
@@ -30,15 +30,15 @@ public record RespClientListEntry(
                 + " laddr=" + client.localAddress()
                 + " fd=-1 name=" + client.name()
                 + " age=" + (now - client.createdMillis()) / 1000
-                + " idle=" + Math.max(0, now - client.activeMillis()) / 1000
+                + " idle=" + Math.max(0, now - client.lastActiveMillis()) / 1000
                 + " flags=" + flags(connection)
-                + " db=" + client.database() + " sub=" + client.channels()
-                + " psub=" + client.patterns()
-                + " ssub=" + client.shardChannels()
-                + " multi=" + (transaction == null ? -1 : transaction.count())
-                + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=" + client.queuedBytes()
-                + " rbs=0 rbp=0 obl=0 oll=0 omem=" + connection.buffers().bytes() + " tot-mem="
-                + connection.buffers().bytes()
+                + " db=" + client.database() + " sub=" + client.channelSubscriptionCount()
+                + " psub=" + client.patternSubscriptionCount()
+                + " ssub=" + client.shardChannelSubscriptionCount()
+                + " multi=" + (transaction == null ? -1 : transaction.commandCount())
+                + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=" + client.transactionBufferBytes()
+                + " rbs=0 rbp=0 obl=0 oll=0 omem=" + connection.buffers().accountedBytes() + " tot-mem="
+                + connection.buffers().accountedBytes()
                 + " events=r cmd=" + client.lastCommand()
                 + " user=" + SEPARATORS.matcher(client.user()).replaceAll("_") + " redir="
                 + redirect(client) + " resp="
@@ -56,7 +56,7 @@ public record RespClientListEntry(
 
     private static String flags(RespConnection connection) {
         RespClientState client = connection.client();
-        WatchedKeys watch = client.watch();
+        WatchedKeys watch = client.watchedKeys();
         String flags = (client.isSubscriber() ? "P" : "")
                 + (client.transaction() != null || connection.route().hasUpstreamFlag(RelayCheckpoint.IN_TRANSACTION)
                         ? "x"

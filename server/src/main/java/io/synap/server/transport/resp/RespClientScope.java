@@ -39,14 +39,14 @@ public final class RespClientScope implements AutoCloseable {
     }
 
     private void select(RespClientState client) {
-        access.select(client.database());
+        access.selectDatabase(client.database());
         access.rooms().setPermissions(client.identity().permissions());
     }
 
     @Override
     public void close() {
         if (--depth == 0) {
-            access.select(0);
+            access.selectDatabase(0);
             access.rooms().setPermissions(EffectivePermissions.NONE);
         }
     }

@@ -23,7 +23,7 @@ public final class RespClientState implements AccessControl.Client {
     private String address;
     private final String localAddress;
     private final long createdMillis;
-    private long activeMillis;
+    private long lastActiveMillis;
     private long bytesIn;
     private long bytesOut;
     private long lastWritePosition;
@@ -38,7 +38,7 @@ public final class RespClientState implements AccessControl.Client {
     private int database;
     private final ConnectionAuthState authState;
     private ReplyMode replyMode = ReplyMode.ON;
-    private List<String> login = List.of();
+    private List<String> credentials = List.of();
 
     /**
      * Whether the client is a Redis Cluster client, which gets MOVED redirects instead of having its requests
@@ -67,7 +67,7 @@ public final class RespClientState implements AccessControl.Client {
 
     private boolean runsOnMember;
     private @Nullable MultiExecTransaction transaction;
-    private @Nullable WatchedKeys watch;
+    private @Nullable WatchedKeys watchedKeys;
     private @Nullable ClientTrackingState tracking;
     /** The pending invalidation messages. Created lazily by the first thread that has a message for this client. */
     private volatile @Nullable TrackingInvalidationQueue invalidations;
@@ -85,7 +85,7 @@ public final class RespClientState implements AccessControl.Client {
         SKIP;
 
         /** Returns the argument of CLIENT REPLY that recreates this mode on another server; empty for ON. */
-        String forNextCommand() {
+        String clientReplyArgument() {
             return switch (this) {
                 case OFF -> "OFF";
                 case SKIP_NEXT, SKIP -> "SKIP";
@@ -100,7 +100,7 @@ public final class RespClientState implements AccessControl.Client {
         this.address = address;
         this.localAddress = localAddress;
         this.createdMillis = nowMillis;
-        this.activeMillis = nowMillis;
+        this.lastActiveMillis = nowMillis;
     }
 
     private static String host(String address) {
@@ -145,7 +145,7 @@ public final class RespClientState implements AccessControl.Client {
         return origin;
     }
 
-    public void origin(Origin newOrigin) {
+    public void setOrigin(Origin newOrigin) {
         origin = newOrigin;
     }
 
@@ -161,13 +161,13 @@ public final class RespClientState implements AccessControl.Client {
         return createdMillis;
     }
 
-    long activeMillis() {
-        return activeMillis;
+    long lastActiveMillis() {
+        return lastActiveMillis;
     }
 
     /** Sets when the client last sent something or stopped waiting. */
     void markActive(long nowMillis) {
-        activeMillis = nowMillis;
+        lastActiveMillis = nowMillis;
     }
 
     void addBytesIn(int bytes) {
@@ -199,7 +199,7 @@ public final class RespClientState implements AccessControl.Client {
         return name;
     }
 
-    public void name(String value) {
+    public void setName(String value) {
         name = value;
     }
 
@@ -207,7 +207,7 @@ public final class RespClientState implements AccessControl.Client {
         return libraryName;
     }
 
-    public void libraryName(String value) {
+    public void setLibraryName(String value) {
         libraryName = value;
     }
 
@@ -215,7 +215,7 @@ public final class RespClientState implements AccessControl.Client {
         return libraryVersion;
     }
 
-    public void libraryVersion(String value) {
+    public void setLibraryVersion(String value) {
         libraryVersion = value;
     }
 
@@ -229,7 +229,7 @@ public final class RespClientState implements AccessControl.Client {
         return database;
     }
 
-    public void select(int number) {
+    public void selectDatabase(int number) {
         database = number;
     }
 
@@ -237,7 +237,7 @@ public final class RespClientState implements AccessControl.Client {
         return resp3;
     }
 
-    public void resp3(boolean enabled) {
+    public void setResp3(boolean enabled) {
         resp3 = enabled;
     }
 
@@ -245,12 +245,12 @@ public final class RespClientState implements AccessControl.Client {
         return replyMode;
     }
 
-    public void replyMode(ReplyMode mode) {
+    public void setReplyMode(ReplyMode mode) {
         replyMode = mode;
     }
 
     /** Applies CLIENT REPLY; returns false if its argument is not a valid mode. */
-    public boolean changeReplyMode(RespArguments request) {
+    public boolean applyClientReplyCommand(RespArguments request) {
         if (request.is(2, "ON")) {
             replyMode = ReplyMode.ON;
         } else if (request.is(2, "OFF")) {
@@ -270,15 +270,15 @@ public final class RespClientState implements AccessControl.Client {
         shardChannelSubscriptions = shardChannelCount;
     }
 
-    int channels() {
+    int channelSubscriptionCount() {
         return channelSubscriptions;
     }
 
-    int patterns() {
+    int patternSubscriptionCount() {
         return patternSubscriptions;
     }
 
-    int shardChannels() {
+    int shardChannelSubscriptionCount() {
         return shardChannelSubscriptions;
     }
 
@@ -290,12 +290,12 @@ public final class RespClientState implements AccessControl.Client {
      * Returns the user and password of the last login, to authenticate with the cluster leader; empty if the client has
      * not logged in.
      */
-    List<String> login() {
-        return login;
+    List<String> credentials() {
+        return credentials;
     }
 
-    public void login(String user, String password) {
-        login = List.of(user, password);
+    public void rememberCredentials(String user, String password) {
+        credentials = List.of(user, password);
     }
 
     /**
@@ -324,7 +324,7 @@ public final class RespClientState implements AccessControl.Client {
         return carriesHeartbeats;
     }
 
-    void rateLimitCharged(boolean charged) {
+    void setRateLimitCharged(boolean charged) {
         rateLimitCharged = charged;
     }
 
@@ -352,12 +352,12 @@ public final class RespClientState implements AccessControl.Client {
     }
 
     @Override
-    public boolean runsOnMember() {
+    public boolean runsOnNonLeader() {
         return runsOnMember;
     }
 
     /** Sets whether a follower may execute the current command locally. */
-    void runsOnMember(boolean allowed) {
+    void setRunsOnMember(boolean allowed) {
         runsOnMember = allowed;
     }
 
@@ -370,7 +370,7 @@ public final class RespClientState implements AccessControl.Client {
         return allowsStaleReads;
     }
 
-    public void allowsStaleReads(boolean allowed) {
+    public void setAllowsStaleReads(boolean allowed) {
         allowsStaleReads = allowed;
     }
 
@@ -402,7 +402,7 @@ public final class RespClientState implements AccessControl.Client {
 
     /** Returns the connection state that the leader reports to a forwarding follower. */
     RelayCheckpoint.Session session() {
-        return new RelayCheckpoint.Session(resp3, database, name, libraryName, libraryVersion, login);
+        return new RelayCheckpoint.Session(resp3, database, name, libraryName, libraryVersion, credentials);
     }
 
     /** Restores the session state except for the login, which must be verified separately. */
@@ -422,7 +422,7 @@ public final class RespClientState implements AccessControl.Client {
         resp3 = false;
         database = 0;
         replyMode = ReplyMode.ON;
-        login = List.of();
+        credentials = List.of();
         allowsStaleReads = false;
     }
 
@@ -432,7 +432,7 @@ public final class RespClientState implements AccessControl.Client {
 
     /** Returns whether the client has state that would be lost if its connection were forwarded. */
     boolean hasLocalState() {
-        return transaction != null || watch != null || tracking != null;
+        return transaction != null || watchedKeys != null || tracking != null;
     }
 
     /** Returns the commands queued since MULTI; null outside a transaction. */
@@ -441,13 +441,13 @@ public final class RespClientState implements AccessControl.Client {
         return transaction;
     }
 
-    public void transaction(MultiExecTransaction value) {
+    public void setTransaction(MultiExecTransaction value) {
         transaction = value;
     }
 
-    long queuedBytes() {
+    long transactionBufferBytes() {
         MultiExecTransaction current = transaction;
-        return current == null ? 0 : current.capacity();
+        return current == null ? 0 : current.allocatedBytes();
     }
 
     /** Discards the transaction, if any, and unwatches all keys. */
@@ -460,18 +460,18 @@ public final class RespClientState implements AccessControl.Client {
     }
 
     @Nullable
-    public WatchedKeys watch() {
-        return watch;
+    public WatchedKeys watchedKeys() {
+        return watchedKeys;
     }
 
-    public void watch(WatchedKeys value) {
-        watch = value;
+    public void setWatchedKeys(WatchedKeys value) {
+        watchedKeys = value;
     }
 
     public void unwatch() {
-        if (watch != null) {
-            watch.close();
-            watch = null;
+        if (watchedKeys != null) {
+            watchedKeys.close();
+            watchedKeys = null;
         }
     }
 
@@ -480,7 +480,7 @@ public final class RespClientState implements AccessControl.Client {
         return tracking;
     }
 
-    public void tracking(ClientTrackingState value) {
+    public void setTracking(ClientTrackingState value) {
         tracking = value;
     }
 
@@ -492,7 +492,7 @@ public final class RespClientState implements AccessControl.Client {
     }
 
     /** Returns the invalidation queue, and creates it on first use. Thread-safe. */
-    synchronized TrackingInvalidationQueue invalidations(RespConnection connection) {
+    synchronized TrackingInvalidationQueue getOrCreateInvalidationQueue(RespConnection connection) {
         TrackingInvalidationQueue current = invalidations;
         if (current == null) {
             current = new TrackingInvalidationQueue(connection);

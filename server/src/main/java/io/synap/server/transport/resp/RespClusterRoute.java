@@ -99,7 +99,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     private boolean leaderSkipsReply;
 
     /**
-     * Whether the current request has timed out waiting for a leader. {@link #decide} sets it, and the dispatcher
+     * Whether the current request has timed out waiting for a leader. {@link #routeRequest} sets it, and the dispatcher
      * consumes it to reply NO_LEADER.
      */
     private boolean leaderWaitTimedOut;
@@ -107,7 +107,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     private int consecutiveRetries;
 
     /**
-     * Whether this follower has tried the current read locally and found that it needs to write. Set by {@link #retry};
+     * Whether this follower has tried the current read locally and found that it needs to write. Set by {@link #rerouteAfterDelay};
      * cleared when the request is forwarded, times out, or can run on this node.
      */
     private boolean readNeedsLeader;
@@ -134,7 +134,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         this.connection = connection;
         this.client = client;
         this.node = node;
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         this.links = leaderTracker == null ? null : leaderTracker.links();
     }
 
@@ -154,27 +154,27 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      * Returns whether the {@link FastPath} may execute the next request without a routing decision. Also resets the
      * previous request's follower-read state.
      */
-    boolean allowsFastPath() {
+    boolean prepareForFastPath() {
         if (links == null) {
             return true;
         }
-        beginRequest();
+        resetFollowerReadState();
         return upstream == null
                 && (frameEncoder == null || !frameEncoder.isReleasing())
                 && (!node.isNonLeaderMember() || client.allowsStaleReads());
     }
 
-    /** Revokes the previous request's permission to run on this follower, which {@link #serveLocally} granted. */
-    private void beginRequest() {
-        if (client.runsOnMember()) {
-            client.runsOnMember(false);
+    /** Revokes the previous request's permission to run on this follower, which {@link #permitLocalExecution} granted. */
+    private void resetFollowerReadState() {
+        if (client.runsOnNonLeader()) {
+            client.setRunsOnMember(false);
             // The previous request ran at the timestamp of its fence, so restore the current time.
-            connection.loop().access().tick();
+            connection.loop().access().refreshClockAndBudget();
         }
     }
 
     /** Returns whether the upstream has requests in flight. Another thread may see a stale value. */
-    boolean isForwarding() {
+    boolean hasForwardedRequestsInFlight() {
         RespUpstream currentUpstream = upstream;
         return currentUpstream != null && !currentUpstream.isSettled();
     }
@@ -183,17 +183,17 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      * Routes the request between the addresses {@code start} and {@code end}; {@code inputEnd} is the end of all
      * buffered input.
      */
-    Decision decide(RespParser request, long start, long end, long inputEnd) {
+    Decision routeRequest(RespParser request, long start, long end, long inputEnd) {
         // Nothing is routed on a standalone server, or for a command that is continuing in a later time slice.
         if (links == null || connection.progress() != null) {
             return Decision.DISPATCH;
         }
-        beginRequest();
+        resetFollowerReadState();
         if (frameEncoder != null) {
             if (node.isNonLeaderMember()) {
                 frameEncoder.release();
             }
-            return frameEncoder.isReleasing() ? awaitUpstream() : Decision.DISPATCH;
+            return frameEncoder.isReleasing() ? blockOnUpstream() : Decision.DISPATCH;
         }
         // All received bytes minus those after this request give the request's end offset in the client's input stream.
         leaderWaitTimedOut = client.bytesIn() - (inputEnd - end) <= timedOutInputOffset;
@@ -209,15 +209,15 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         // The output is paused until the leader has registered a subscription change. Only further subscriber commands
         // may run meanwhile.
         if (connection.output().isPaused() && kind != Kind.SUBSCRIBE && kind != Kind.UNFENCED) {
-            return awaitUpstream();
+            return blockOnUpstream();
         }
         RespUpstream currentUpstream = upstream;
         if (currentUpstream != null) {
-            if (isForUpstream(currentUpstream, kind) && currentUpstream.hasCapacity()) {
+            if (mustUseUpstream(currentUpstream, kind) && currentUpstream.hasCapacity()) {
                 return forward(currentUpstream, command, request, start, end);
             }
             if (!currentUpstream.isSettled() || !currentUpstream.hasCapacity()) {
-                return awaitUpstream();
+                return blockOnUpstream();
             }
             // These requests run without an upstream: RESET discards its state, a Redis Cluster client gets a redirect,
             // and a RESP2 subscriber sends only commands that run here.
@@ -231,9 +231,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
         return switch (kind) {
             case NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Decision.DISPATCH;
-            case UNFENCED, RESET -> serveLocally(kind, client.bytesIn() - (inputEnd - end), links);
+            case UNFENCED, RESET -> permitLocalExecution(kind, client.bytesIn() - (inputEnd - end), links);
             case SUBSCRIBE, BLOCKING_READ, READ ->
-                leaderWaitTimedOut ? Decision.DISPATCH : serveLocally(kind, client.bytesIn() - (inputEnd - end), links);
+                leaderWaitTimedOut
+                        ? Decision.DISPATCH
+                        : permitLocalExecution(kind, client.bytesIn() - (inputEnd - end), links);
         };
     }
 
@@ -259,7 +261,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         if (hasSkippedReplyLocally()) {
             // A local command has consumed CLIENT REPLY SKIP, but the leader still has it pending. This PING consumes
             // it there, so that the leader does not drop a reply that the client expects.
-            currentUpstream.send(RespRequestEncoder.encode(List.of("PING")));
+            currentUpstream.sendEncoded(RespRequestEncoder.encode(List.of("PING")));
         }
         // A command that has already blocked on a former leader is sent with only its remaining timeout.
         if (command != null && blockedSinceNanos.isPresent()) {
@@ -268,12 +270,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         } else {
             currentUpstream.send(request, start, end, command != null && command.isRetryable());
         }
-        endRequest();
+        clearBlockedSince();
         // Applies CLIENT REPLY on this node too, because it also affects locally executed commands.
         if (command != null
                 && request.arguments().count() == 3
                 && command.isClientSubcommand("REPLY", request.arguments())) {
-            var _ = client.changeReplyMode(request.arguments());
+            var _ = client.applyClientReplyCommand(request.arguments());
         }
         var _ = client.advanceReplyMode();
         leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
@@ -288,7 +290,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Called when the current request has been forwarded, executed or refused. */
-    void endRequest() {
+    void clearBlockedSince() {
         blockedSinceNanos = OptionalLong.empty();
     }
 
@@ -333,7 +335,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      * Returns whether a request must use the existing upstream. The upstream's flags are current only when it is
      * settled, so most kinds wait for that first.
      */
-    private boolean isForUpstream(RespUpstream currentUpstream, Kind kind) {
+    private boolean mustUseUpstream(RespUpstream currentUpstream, Kind kind) {
         boolean pinned = currentUpstream.hasFlag(RelayCheckpoint.PINNED);
         return switch (kind) {
             case OTHER -> true;
@@ -359,23 +361,23 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      *
      * @param requestEnd the request's end offset in the client's input stream
      */
-    private Decision serveLocally(Kind kind, long requestEnd, MemberLinks memberLinks) {
+    private Decision permitLocalExecution(Kind kind, long requestEnd, MemberLinks memberLinks) {
         if (kind != Kind.UNFENCED && kind != Kind.RESET && client.identity().isValid()) {
             if (requestEnd > fencedInputOffset || node.role() == ReplicationRole.LOADING) {
-                awaitFence(memberLinks);
+                blockUntilReadFence(memberLinks);
                 return Decision.WAIT;
             }
-            connection.loop().access().readAt(fenceMillis);
+            connection.loop().access().setReadTime(fenceMillis);
             if (kind == Kind.BLOCKING_READ) {
                 // The read can block for long, so the requests behind it need a fresh fence.
                 fencedInputOffset = NOT_FENCED;
             }
         }
-        client.runsOnMember(true);
+        client.setRunsOnMember(true);
         return Decision.DISPATCH;
     }
 
-    private void awaitFence(MemberLinks memberLinks) {
+    private void blockUntilReadFence(MemberLinks memberLinks) {
         long receivedBytes = client.bytesIn();
         connection.blockReasons().add(RespBlockReasons.AWAITING_LEADER);
         var _ = memberLinks
@@ -394,7 +396,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                         connection.loop().eventLoop());
     }
 
-    private Decision awaitUpstream() {
+    private Decision blockOnUpstream() {
         connection.blockReasons().add(RespBlockReasons.AWAITING_UPSTREAM);
         return Decision.WAIT;
     }
@@ -418,7 +420,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 .shared()
                 .connectionRegistry()
                 .byId(RespText.toLong(arguments.address(2), arguments.length(2)));
-        return target != null && target.route().isForwarding() && relaysClientIds();
+        return target != null && target.route().hasForwardedRequestsInFlight() && relaysClientIds();
     }
 
     /**
@@ -445,14 +447,14 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Ends the connection with a protocol error, after the replies of the upstream. */
-    void refuseLater(SynapException error) {
+    void deferProtocolError(SynapException error) {
         pendingProtocolError = error;
         connection.blockReasons().add(RespBlockReasons.AWAITING_LEADER);
     }
 
     void endBatch() {
         if (upstream != null) {
-            upstream.endBatch();
+            upstream.flushBatch();
         }
     }
 
@@ -464,10 +466,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      *
      * @param waitOnly true to open no upstream, because the client will get a MOVED redirect
      */
-    void findLeader(boolean waitOnly) {
+    void blockUntilLeaderFound(boolean waitOnly) {
         if (frameEncoder != null) {
             frameEncoder.release();
-            var _ = awaitUpstream();
+            var _ = blockOnUpstream();
         } else {
             connection.blockReasons().add(RespBlockReasons.AWAITING_LEADER);
             connection.loop().leaderForwarder().open(connection, waitOnly);
@@ -475,9 +477,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Routes the current request again after a short delay, because this node has refused it in its current role. */
-    void retry(ErrorCode refusal) {
-        readNeedsLeader = client.runsOnMember() && refusal == ErrorCode.READ_ONLY;
-        // awaitShard() serves only as a short delay here.
+    void rerouteAfterDelay(ErrorCode refusal) {
+        readNeedsLeader = client.runsOnNonLeader() && refusal == ErrorCode.READ_ONLY;
+        // The wait for a shard serves only as a short delay here.
         connection.blockReasons().awaitShard();
     }
 
@@ -489,13 +491,13 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Returns whether the current request has timed out waiting for a leader, and clears that flag. */
     boolean takeLeaderWaitTimedOut() {
-        boolean missing = leaderWaitTimedOut;
-        readNeedsLeader &= !missing;
+        boolean timedOut = leaderWaitTimedOut;
+        readNeedsLeader &= !timedOut;
         leaderWaitTimedOut = false;
-        return missing;
+        return timedOut;
     }
 
-    void attach(RespUpstream opened) {
+    void attachUpstreamAndResume(RespUpstream opened) {
         closeUpstream();
         upstream = opened;
         leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
@@ -519,11 +521,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Returns whether local push messages must wait, because a relayed reply has only partly been written. */
-    boolean isInReply() {
+    boolean hasPartlyRelayedReply() {
         return upstream != null && upstream.isInReply();
     }
 
-    long unansweredBytes() {
+    long inFlightRequestBytes() {
         return upstream == null ? 0 : upstream.inFlightBytes();
     }
 
@@ -552,20 +554,20 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         RelayCheckpoint.Session session = checkpoint.session();
         if (session != null) {
             client.restore(session);
-            if (hasUpstreamFlag(RelayCheckpoint.LOGGED_IN) || !session.login().equals(client.login())) {
+            if (hasUpstreamFlag(RelayCheckpoint.LOGGED_IN) || !session.login().equals(client.credentials())) {
                 repeatLoginLocally(session.login().getFirst(), session.login().getLast());
             }
         }
-        if (!isForwarding() && !hasUpstreamFlag(RelayCheckpoint.PINNED | RelayCheckpoint.RELEASED)) {
+        if (!hasForwardedRequestsInFlight() && !hasUpstreamFlag(RelayCheckpoint.PINNED | RelayCheckpoint.RELEASED)) {
             // The leader's reply mode must be ON, because any other mode would pin the upstream. This undoes a CLIENT
             // REPLY that the leader has refused or discarded.
-            client.replyMode(RespClientState.ReplyMode.ON);
+            client.setReplyMode(RespClientState.ReplyMode.ON);
             leaderSkipsReply = false;
         }
         if (client.isSubscriber() || connection.loop().shared().monitors().contains(connection)) {
             connection.pushBuffer().writeTo(connection.output());
         }
-        if (pendingProtocolError != null && !isForwarding()) {
+        if (pendingProtocolError != null && !hasForwardedRequestsInFlight()) {
             connection
                     .output()
                     .error(pendingProtocolError.code().respPrefix() + " " + pendingProtocolError.getMessage());
@@ -577,7 +579,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     /** Repeats a login that the leader has accepted, for the requests that are executed here. */
     private void repeatLoginLocally(String user, String password) {
         RespEventLoop loop = connection.loop();
-        client.login(user, password);
+        client.rememberCredentials(user, password);
         connection.blockReasons().add(RespBlockReasons.LOGGING_IN);
         MemberLinks memberLinks = Objects.requireNonNull(links);
         // Wait until this follower has the leader's account changes, then verify the password.
@@ -592,7 +594,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                         (identity, failure) -> {
                             if (failure != null) {
                                 connection.closeWhenSent();
-                            } else if (client.login().equals(List.of(user, password))) {
+                            } else if (client.credentials().equals(List.of(user, password))) {
                                 loop.changeIdentity(connection, identity);
                                 connection.blockReasons().resumeAfter(RespBlockReasons.LOGGING_IN);
                             }
@@ -608,13 +610,13 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     @Override
     public void onUpstreamEnded(@Nullable Collection<ByteBuf> requests) {
         if (hasUpstreamFlag(RelayCheckpoint.REPLY_OFF)) {
-            client.replyMode(RespClientState.ReplyMode.OFF);
+            client.setReplyMode(RespClientState.ReplyMode.OFF);
         } else {
-            boolean skips =
-                    hasUpstreamFlag(RelayCheckpoint.REPLY_SKIP) && (isForwarding() || !hasSkippedReplyLocally());
-            client.replyMode(skips ? RespClientState.ReplyMode.SKIP : RespClientState.ReplyMode.ON);
+            boolean skips = hasUpstreamFlag(RelayCheckpoint.REPLY_SKIP)
+                    && (hasForwardedRequestsInFlight() || !hasSkippedReplyLocally());
+            client.setReplyMode(skips ? RespClientState.ReplyMode.SKIP : RespClientState.ReplyMode.ON);
         }
-        if (upstream != null && isForwarding()) {
+        if (upstream != null && hasForwardedRequestsInFlight()) {
             blockedSinceNanos = upstream.blockedSinceNanos();
         }
         upstream = null;

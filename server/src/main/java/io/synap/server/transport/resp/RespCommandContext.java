@@ -52,8 +52,8 @@ public final class RespCommandContext {
     private boolean receivesMessages;
 
     /**
-     * Whether the handler must be called again. Cleared by {@link #begin}, and overwritten by {@link #hasLogSpace} and
-     * {@link #isSliceOver}.
+     * Whether the handler must be called again. Cleared by {@link #begin}, and overwritten by {@link #ensureLogSpaceOrPostpone} and
+     * {@link #postponeIfSliceOver}.
      */
     private boolean postponed;
 
@@ -96,11 +96,11 @@ public final class RespCommandContext {
         String commandName = command.lowerName();
         caller = commandCaller;
         arguments = commandArguments;
-        arguments.resetCopies();
+        arguments.resetCopiedBytes();
         name = commandName;
         postponed = false;
         atomic = access().isInTransaction();
-        receivesMessages = atomic && command.spec().receives();
+        receivesMessages = atomic && command.spec().isBlockingConsume();
         waiter = null;
         progress = atomic ? null : commandCaller.progress();
         keyMissed = false;
@@ -115,7 +115,7 @@ public final class RespCommandContext {
     }
 
     /** Creates a context for the commands that run inside a transaction or script. */
-    RespCommandContext nested() {
+    RespCommandContext newNestedContext() {
         return new RespCommandContext(loop, reply);
     }
 
@@ -185,7 +185,7 @@ public final class RespCommandContext {
     }
 
     /** Sets the full name of a subcommand. */
-    void name(String fullName) {
+    void setSubcommandName(String fullName) {
         name = fullName;
         caller().client().setLastCommand(fullName);
     }
@@ -208,9 +208,9 @@ public final class RespCommandContext {
     }
 
     /** An argument that is the name of a key, queue or room. */
-    public NativeRange nameAt(int index) {
+    public NativeRange checkedName(int index) {
         // Checks the name's length and the client's permission.
-        var _ = key(index);
+        var _ = checkedKeyAddress(index);
         return argument(index);
     }
 
@@ -249,14 +249,14 @@ public final class RespCommandContext {
      *
      * @throws SynapException NO_PERMISSION
      */
-    public void require(PermissionDomain domain, Permission permission, int index) {
+    public void requirePermission(PermissionDomain domain, Permission permission, int index) {
         accessFilter.permissions().require(domain, permission, argument(index));
     }
 
     /** @throws SynapException NO_PERMISSION if the client may not publish to the channel or room in argument 1 */
     public void requirePublish(boolean toRoom) {
         if (toRoom) {
-            require(PermissionDomain.STREAM, Permission.WRITE, 1);
+            requirePermission(PermissionDomain.STREAM, Permission.WRITE, 1);
         }
         accessFilter.require(argument(1));
     }
@@ -266,7 +266,7 @@ public final class RespCommandContext {
      *
      * @throws SynapException KEY_TOO_LARGE if it is too long, NO_PERMISSION if the client may not use it in this command
      */
-    public long key(int index) {
+    public long checkedKeyAddress(int index) {
         if (!accessFilter.allowsAllNames()) {
             accessFilter.require(argument(index));
         }
@@ -278,12 +278,12 @@ public final class RespCommandContext {
 
     /**
      * Returns the shards of the keys from argument {@code first} to {@code last}, inclusive, as a mask in which bit i
-     * is shard i. Checks each key as {@link #key} does.
+     * is shard i. Checks each key as {@link #checkedKeyAddress} does.
      */
-    public long shardsOf(int first, int last) {
+    public long shardMaskOf(int first, int last) {
         long shards = 0;
         for (int i = first; i <= last; i++) {
-            shards |= 1L << HashSlots.shardOf(key(i), length(i));
+            shards |= 1L << HashSlots.shardOf(checkedKeyAddress(i), length(i));
         }
         return shards;
     }
@@ -333,11 +333,11 @@ public final class RespCommandContext {
 
     /** Whether two arguments have the same bytes. */
     public boolean argumentsEqual(int left, int right) {
-        return length(left) == length(right) && RawMemory.same(address(left), address(right), length(left));
+        return length(left) == length(right) && RawMemory.contentEquals(address(left), address(right), length(left));
     }
 
     /** Returns the state that a command keeps between time slices, and creates it on first use. */
-    public SlicedCommandProgress progress() {
+    public SlicedCommandProgress getOrCreateProgress() {
         SlicedCommandProgress current = progress;
         if (current == null) {
             current = new SlicedCommandProgress();
@@ -362,11 +362,11 @@ public final class RespCommandContext {
      * Returns whether the write-ahead log has this much free space. If not, the command is postponed: the handler must
      * return, and is called again when there is space.
      */
-    public boolean hasLogSpace(long bytes) {
+    public boolean ensureLogSpaceOrPostpone(long bytes) {
         // A blocked command has already checked the log space before this attempt.
         postponed = waiter == null && !access().hasLogSpace(bytes);
         if (postponed) {
-            caller().awaitLogSpace();
+            caller().postponeUntilLogSpace();
         }
         return !postponed;
     }
@@ -375,10 +375,10 @@ public final class RespCommandContext {
      * Counts steps of about a microsecond each, and returns whether the time slice is used up. If so, the handler must
      * return; it is called again later and continues from its {@link #progress}.
      */
-    public boolean isSliceOver(int steps) {
-        postponed = !atomic && progress().isSliceOver(steps);
+    public boolean postponeIfSliceOver(int steps) {
+        postponed = !atomic && getOrCreateProgress().isSliceOver(steps);
         if (postponed) {
-            caller().awaitTimeSlice();
+            caller().postponeToNextSlice();
         }
         return postponed;
     }
@@ -387,29 +387,29 @@ public final class RespCommandContext {
      * Executes a resumable command step by step, and closes it at the end. Other clients are served between slices,
      * unless the command is atomic.
      */
-    public void run(ResumableCommand resumableCommand) {
+    public void runResumable(ResumableCommand resumableCommand) {
         boolean continuesLater = false;
         try {
             while (!continuesLater && !resumableCommand.step(this)) {
                 // For the time slice, four items count as about one microsecond of work.
-                continuesLater = postponed || (!atomic && isSliceOver(ResumableCommand.ITEMS_PER_STEP / 4));
+                continuesLater = postponed || (!atomic && postponeIfSliceOver(ResumableCommand.ITEMS_PER_STEP / 4));
             }
         } finally {
             if (continuesLater) {
-                progress().saveCommand(resumableCommand);
+                getOrCreateProgress().saveCommand(resumableCommand);
             } else {
                 resumableCommand.close();
             }
         }
     }
 
-    /** Calls the handler of a command, or continues the steps that it has passed to {@link #run}. */
+    /** Calls the handler of a command, or continues the steps that it has passed to {@link #runResumable}. */
     void handle(RespCommandEntry command) {
         ResumableCommand started = progress == null ? null : progress.takeCommand();
         if (started == null) {
             command.handler().execute(this);
         } else {
-            run(started);
+            runResumable(started);
         }
     }
 
@@ -417,13 +417,13 @@ public final class RespCommandContext {
      * Ends the reply with streamed elements, and takes over closing them. On a RESP connection they are written as fast
      * as the client reads.
      */
-    public void stream(StreamedReplyElements elements) {
+    public void streamReplyElements(StreamedReplyElements elements) {
         if (hasConnection() && !loop.atomicExecutor().isCapturing()) {
             RespReplyEncoder chunk = loop.newReply(reply.isResp3());
             chunk.disableLimit();
             reply.append(new ReplyPart.Streamed(elements, chunk));
         } else if (!atomic) {
-            InProcessRespCall.writeLimited(elements, reply);
+            InProcessRespCall.writeAllWithinLimit(elements, reply);
         } else {
             elements.writeAll(reply);
         }
@@ -447,7 +447,7 @@ public final class RespCommandContext {
      *
      * @param timeoutMillis 0 for none
      */
-    public void block(ValueType type, int firstKey, int lastKey, long timeoutMillis) {
+    public void blockOnKeys(ValueType type, int firstKey, int lastKey, long timeoutMillis) {
         if (!hasConnection() || atomic) {
             reply.nullArray();
         } else if (waiter == null) {
@@ -456,14 +456,14 @@ public final class RespCommandContext {
     }
 
     /**
-     * Returns the command's entry in the queue of {@linkplain #block blocked} clients; null on the first call of its
+     * Returns the command's entry in the queue of {@linkplain #blockOnKeys blocked} clients; null on the first call of its
      * handler.
      */
     public BlockedClientRegistry.@Nullable Waiter waiter() {
         return waiter;
     }
 
-    void waiter(BlockedClientRegistry.@Nullable Waiter newWaiter) {
+    void setWaiter(BlockedClientRegistry.@Nullable Waiter newWaiter) {
         waiter = newWaiter;
     }
 
@@ -482,7 +482,7 @@ public final class RespCommandContext {
         loop.counters().calls[command.index()]++;
         loop.counters().failures[command.index()] += failed ? 1 : 0;
         RespCommandMetrics metrics = loop.metrics();
-        int nameIndex = Math.max(command.spec().metricNameIndex(), metricNameIndex);
+        int nameIndex = Math.max(command.spec().metricResourceArgumentIndex(), metricNameIndex);
         if (nameIndex > 0 && nameIndex < arguments.count()) {
             metrics.setResourceName(arguments.address(nameIndex), arguments.length(nameIndex));
         }

@@ -98,7 +98,7 @@ final class RespCommandDispatcher {
                 findLeaderOrClose(connection, command);
                 return false;
             }
-            if (mustRestartAtNextLeader(connection, command)) {
+            if (mustRestartSlicedWrite(connection, command)) {
                 // The catch block below treats this code as a leader change, and routes the command again.
                 throw new SynapException(ErrorCode.READ_ONLY);
             }
@@ -117,21 +117,21 @@ final class RespCommandDispatcher {
                 connection.loop().shared().aclLog().recordRefusal(connection, call.name(), /* inScript= */ false, e);
             }
             reply.rewind();
-            if (command != null && mustRetryAtNextLeader(connection, command, arguments, e.code())) {
-                retryAtNextLeader(connection, e.code());
+            if (command != null && isRefusedByLeaderChange(connection, command, arguments, e.code())) {
+                rerouteOrClose(connection, e.code());
                 return false;
             }
-            refuse(connection.client(), command, e);
+            replyErrorAndFailTransaction(connection.client(), command, e);
         } catch (BufferLimitException e) {
-            endProgress(connection);
+            releaseSliceState(connection);
             throw e;
         } catch (RuntimeException e) {
             LOG.error("connection {}: a command failed", connection.client().id(), e);
             reply.rewind();
-            refuse(connection.client(), command, new SynapException(ErrorCode.INTERNAL));
+            replyErrorAndFailTransaction(connection.client(), command, new SynapException(ErrorCode.INTERNAL));
         } finally {
             // The command may have ended before the rate limit check, which normally clears this flag.
-            connection.client().rateLimitCharged(false);
+            connection.client().setRateLimitCharged(false);
         }
         endCommand(connection, command, arguments, reply.errorCount() != errorsBefore);
         return true;
@@ -139,8 +139,8 @@ final class RespCommandDispatcher {
 
     private void endCommand(
             RespConnection connection, @Nullable RespCommandEntry command, RespArguments arguments, boolean failed) {
-        endProgress(connection);
-        connection.route().endRequest();
+        releaseSliceState(connection);
+        connection.route().clearBlockedSince();
         RespClientState client = connection.client();
         if (command == null) {
             metrics.recordInvalidRequest();
@@ -156,29 +156,30 @@ final class RespCommandDispatcher {
             tracking.endCommand();
         }
         if (!connection.blockReasons().has(RespBlockReasons.SUSPENDED)) {
-            endReply(connection);
+            applyReplyModeAndAppendPushes(connection);
         }
     }
 
     /** Replies with an error. A transaction fails if one of its commands is refused. */
-    private void refuse(RespClientState client, @Nullable RespCommandEntry command, SynapException reason) {
+    private void replyErrorAndFailTransaction(
+            RespClientState client, @Nullable RespCommandEntry command, SynapException reason) {
         SynapException error = reason.code() == ErrorCode.CROSS_SLOT ? CrossSlotCheck.crossSlotError() : reason;
         MultiExecTransaction transaction = client.transaction();
         if (command != null && command.isExec()) {
-            MultiExecTransaction.abort(client, reply, error);
+            MultiExecTransaction.discardAndReplyWithError(client, reply, error);
             return;
         }
         if (transaction != null) {
-            transaction.fail();
+            transaction.markFailedAndRelease();
         }
         reply.error(error);
     }
 
     /** Replies to malformed input with an error, and closes the connection. */
-    void refuseMalformed(RespConnection connection, SynapException malformed) {
+    void replyProtocolErrorAndClose(RespConnection connection, SynapException malformed) {
         metrics.recordInvalidRequest();
-        if (connection.route().isForwarding()) {
-            connection.route().refuseLater(malformed);
+        if (connection.route().hasForwardedRequestsInFlight()) {
+            connection.route().deferProtocolError(malformed);
             return;
         }
         reply.error(malformed);
@@ -196,12 +197,12 @@ final class RespCommandDispatcher {
     }
 
     private static void findLeaderOrClose(RespConnection connection, RespCommandEntry command) {
-        boolean redirected = isRedirected(connection, command);
+        boolean redirected = shouldRedirect(connection, command);
         // MULTI, WATCH and tracking state cannot move to the leader, so such a connection is closed.
         if (!redirected && connection.client().hasLocalState()) {
             connection.abort();
         } else {
-            connection.route().findLeader(redirected);
+            connection.route().blockUntilLeaderFound(redirected);
         }
     }
 
@@ -210,7 +211,7 @@ final class RespCommandDispatcher {
      * leader. Its final step would be refused anyway, and the forwarding follower waits only briefly to get its
      * unexecuted requests back.
      */
-    private boolean mustRestartAtNextLeader(RespConnection connection, RespCommandEntry command) {
+    private boolean mustRestartSlicedWrite(RespConnection connection, RespCommandEntry command) {
         SlicedCommandProgress progress = connection.progress();
         return progress != null
                 && progress.isRetryable()
@@ -223,21 +224,21 @@ final class RespCommandDispatcher {
      * Routes the command again. Closes the connection instead if the command may have had effects, or if this node
      * cannot serve clients as a follower.
      */
-    private void retryAtNextLeader(RespConnection connection, ErrorCode refusal) {
+    private void rerouteOrClose(RespConnection connection, ErrorCode refusal) {
         SlicedCommandProgress progress = connection.progress();
         boolean hasSideEffects = access.hasChanged()
                 || (progress != null && !progress.isRetryable())
                 || connection.client().hasLocalState();
-        endProgress(connection);
+        releaseSliceState(connection);
         if (hasSideEffects || !connection.route().hasMemberLinks()) {
             connection.abort();
         } else {
-            connection.route().retry(refusal);
+            connection.route().rerouteAfterDelay(refusal);
         }
     }
 
     /** Returns whether this is an error that a node gives while it changes role or after it has stepped down. */
-    static boolean isRoleChange(ErrorCode refusal) {
+    static boolean isRoleChangeError(ErrorCode refusal) {
         return refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY;
     }
 
@@ -245,12 +246,12 @@ final class RespCommandDispatcher {
     private boolean invokeHandler(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         MultiExecTransaction transaction = connection.client().transaction();
         try {
-            if (node.leadership() != null && !call.hasProgress() && command.needsSubscribers()) {
+            if (node.leaderTracker() != null && !call.hasProgress() && command.needsSubscribers()) {
                 // A newly elected leader delays pub/sub commands until it knows the other members' subscribers.
-                connection.loop().pushBuffers().ensureSubscribersKnown();
+                connection.loop().pushBufferFactory().ensureSubscribersKnown();
             }
             if (transaction != null && command.isQueued(connection.client())) {
-                transaction.add(call, command);
+                transaction.enqueue(call, command);
                 reply.simple("QUEUED");
                 return true;
             }
@@ -269,7 +270,7 @@ final class RespCommandDispatcher {
             }
             reply.rewind();
             if (call.hasProgress()) {
-                connection.input().postpone(call.progress());
+                connection.input().postpone(call.getOrCreateProgress());
             }
             connection.blockReasons().awaitScript(e, hasSideEffects);
             return false;
@@ -287,7 +288,7 @@ final class RespCommandDispatcher {
         }
         if (call.isPostponed()) {
             reply.rewind();
-            connection.input().postpone(call.progress());
+            connection.input().postpone(call.getOrCreateProgress());
         }
         return !call.isPostponed();
     }
@@ -301,11 +302,12 @@ final class RespCommandDispatcher {
                 && connection.input().progress() == null
                 && !connection.blockReasons().isBlocked()
                 && reply.bytesSinceMark() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES
-                && !connection.buffers().mayGrow();
+                && !connection.buffers().tryAdmitLargeReply();
     }
 
     /** Whether memory for the reply must be there before the command, or its next slice, is executed. */
-    private static boolean needsMemory(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
+    private static boolean needsReplyMemoryInAdvance(
+            RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         SlicedCommandProgress progress = connection.input().progress();
         return progress != null
                 ? progress.partialReplyBytes() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES
@@ -326,7 +328,7 @@ final class RespCommandDispatcher {
                 || connection.input().progress() != null
                 || !command.acceptsArgumentCount(arguments.count())
                 || !client.identity().isValid()
-                || client.runsOnMember()
+                || client.runsOnNonLeader()
                 || !(needsLeader(client, command, arguments)
                         || connection.route().needsUpstream(command, arguments))) {
             return false;
@@ -338,9 +340,9 @@ final class RespCommandDispatcher {
             }
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         LeaderTracker.Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
-        if (leader != null && isRedirected(connection, command)) {
+        if (leader != null && shouldRedirect(connection, command)) {
             int slot = Math.max(0, ShardRedirectCheck.firstSlot(command.spec().keys(), arguments));
             throw new SynapException(ErrorCode.MOVED, slot + " " + RedisClusterAddress.of(leader));
         }
@@ -351,7 +353,7 @@ final class RespCommandDispatcher {
      * Returns whether the client is redirected to the leader instead of forwarded. As in Redis Cluster, pub/sub and
      * CLIENT commands belong to no slot.
      */
-    private static boolean isRedirected(RespConnection connection, RespCommandEntry command) {
+    private static boolean shouldRedirect(RespConnection connection, RespCommandEntry command) {
         return connection.client().isClusterAware()
                 && (!(command.spec().has(RedisCommandFlag.PUBSUB)
                                 || command.lowerName().equals("client"))
@@ -361,7 +363,7 @@ final class RespCommandDispatcher {
     /**
      * Returns whether a leader change caused the refusal. The server retries such a command, because clients would not.
      */
-    private boolean mustRetryAtNextLeader(
+    private boolean isRefusedByLeaderChange(
             RespConnection connection, RespCommandEntry command, RespArguments arguments, ErrorCode refusal) {
         RespClientState client = connection.client();
         // As in Redis, PING is refused while data is loading, but a health check must not fail during a leadership
@@ -369,7 +371,8 @@ final class RespCommandDispatcher {
         boolean isLeadershipTransfer =
                 refusal == ErrorCode.STARTING && connection.loop().shared().isSteppingDown();
         return isLeadershipTransfer
-                || (isRoleChange(refusal) && (client.runsOnMember() || needsLeader(client, command, arguments)));
+                || (isRoleChangeError(refusal)
+                        && (client.runsOnNonLeader() || needsLeader(client, command, arguments)));
     }
 
     /**
@@ -431,8 +434,8 @@ final class RespCommandDispatcher {
             return true;
         }
         if (connection.buffers().isMemoryLow()
-                && needsMemory(connection, command, arguments)
-                && !connection.buffers().mayGrow()) {
+                && needsReplyMemoryInAdvance(connection, command, arguments)
+                && !connection.buffers().tryAdmitLargeReply()) {
             connection.blockReasons().awaitMemory();
             return true;
         }
@@ -444,7 +447,7 @@ final class RespCommandDispatcher {
     }
 
     /** Releases the state of a time-sliced command, and carries over its log position and elapsed time. */
-    private void endProgress(RespConnection connection) {
+    private void releaseSliceState(RespConnection connection) {
         SlicedCommandProgress ended = call.takeProgress();
         if (ended != null) {
             syncPosition = Math.max(syncPosition, ended.syncPosition());
@@ -454,11 +457,11 @@ final class RespCommandDispatcher {
     }
 
     /** Drops the reply if the client has turned replies off; messages that arrived during the command follow it. */
-    void endReply(RespConnection connection) {
+    void applyReplyModeAndAppendPushes(RespConnection connection) {
         if (connection.client().advanceReplyMode()) {
             reply.rewind();
         }
-        connection.appendMessages(reply);
+        connection.appendPushMessages(reply);
     }
 
     /** The log position that must be synced before the replies since the last call are sent; 0 for none. */

@@ -203,7 +203,7 @@ public record RespCommandEntry(
 
     /** Returns the log space in bytes that must be free before a write command runs. */
     public static long logBytes(RespArguments arguments) {
-        return arguments.bytesFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count();
+        return arguments.totalLengthFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count();
     }
 
     public static SynapException notAllowedInTransaction() {

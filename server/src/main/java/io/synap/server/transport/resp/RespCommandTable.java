@@ -114,7 +114,7 @@ public final class RespCommandTable {
 
     /** Returns an argument as Redis prints it with C's printf: cut at a maximum length and at its first zero byte. */
     public static String cString(RespArguments arguments, int index, int lengthMax) {
-        String text = arguments.latin1(index, Math.min(lengthMax, EncodedOperation.KEY_BYTES_MAX));
+        String text = arguments.latin1Prefix(index, Math.min(lengthMax, EncodedOperation.KEY_BYTES_MAX));
         int zero = text.indexOf('\0');
         return zero < 0 ? text : text.substring(0, zero);
     }

@@ -124,12 +124,12 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     @Override
-    public void awaitLogSpace() {
+    public void postponeUntilLogSpace() {
         blockReasons.awaitLogSpace();
     }
 
     @Override
-    public void awaitTimeSlice() {
+    public void postponeToNextSlice() {
         blockReasons.awaitTimeSlice();
     }
 
@@ -151,7 +151,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     private void handleInput(ByteBuf in) {
-        client.markActive(loop.now());
+        client.markActive(loop.batchTimeMillis());
         client.addBytesIn(in.readableBytes());
         loop.metrics().recordBytesReceived(in.readableBytes());
         loop.counters().receivedBytes += in.readableBytes();
@@ -184,7 +184,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         try {
             if (context.channel().isActive()) {
                 flush();
-                releaseUnusedPermits();
+                releaseOvercommitPermits();
             }
         } catch (BufferLimitException e) {
             refuseIncompleteRequest(e);
@@ -198,7 +198,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     private void refuseIncompleteRequest(BufferLimitException limit) {
         if (input.isEmpty()
                 || client.transaction() != null
-                || route.isForwarding()
+                || route.hasForwardedRequestsInFlight()
                 || (input.progress() != null && !input.mustComplete())) {
             failed(limit);
         } else if (!input.mustComplete()) {
@@ -222,8 +222,8 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * abandoned.
      */
     private void closeIfInputEnded() {
-        boolean busy =
-                !blockReasons.awaitsOtherClients() && (isBlocked() || input.hasRequests() || route.isForwarding());
+        boolean busy = !blockReasons.awaitsOtherClients()
+                && (isBlocked() || input.hasRequests() || route.hasForwardedRequestsInFlight());
         if (input.isEnded() && (isClosing() || !busy)) {
             blockReasons.endSuspension();
             blockReasons.remove(RespBlockReasons.REFUSED);
@@ -236,7 +236,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * reads only to discard its input.
      */
     private void updateAutoRead() {
-        releaseUnusedPermits();
+        releaseOvercommitPermits();
         boolean readAhead = !isClosing() && !isOutputFull() && input.shouldReadAhead();
         boolean read = !input.isEnded() && (readAhead || !isBlocked() || blockReasons.has(RespBlockReasons.REFUSED));
         if (context.channel().config().isAutoRead() != read) {
@@ -248,10 +248,10 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     // Execution
 
     /** Executes the requests in a range of memory; returns the address of the first byte that is not executed. */
-    long execute(long start, long end) {
+    long executeBatch(long start, long end) {
         beginBatch();
         try {
-            return loop.execute(this, start, end);
+            return loop.executeBatch(this, start, end);
         } finally {
             route.endBatch();
             inBatch = false;
@@ -271,7 +271,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     /** Performs a close that was requested during the batch. */
-    void afterBatch() {
+    void closeIfRequestedDuringBatch() {
         if (isClosing()) {
             inBatch = false;
             closeWhenSent();
@@ -323,7 +323,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         boolean done;
         try {
             beginBatch();
-            done = loop.tryReply(this, syncPosition, attempt);
+            done = loop.tryReplyToSuspended(this, syncPosition, attempt);
         } catch (ShardBusyException e) {
             // The shard is only temporarily busy. The caller retries the attempt, so the connection must not fail.
             throw e;
@@ -357,7 +357,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     // Output
 
     /** Sends a reply after all earlier output, once this log position is synced. */
-    void deliver(RespReplyEncoder reply, long syncPosition) {
+    void sendReplyWhenSynced(RespReplyEncoder reply, long syncPosition) {
         // False means that no output was held back, so there is nothing to wait for.
         if (!output.deliver(reply, syncPosition)) {
             return;
@@ -376,14 +376,14 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     public RespPushBuffer pushBuffer() {
         RespPushBuffer buffer = pushBuffer;
         if (buffer == null) {
-            buffer = loop.pushBuffers().create(this);
+            buffer = loop.pushBufferFactory().create(this);
             pushBuffer = buffer;
         }
         return buffer;
     }
 
     /** Appends the pending pub/sub messages and tracking invalidations to a reply. */
-    public void appendMessages(RespReplyEncoder reply) {
+    public void appendPushMessages(RespReplyEncoder reply) {
         if (pushBuffer != null) {
             pushBuffer.writeTo(reply);
         }
@@ -391,12 +391,12 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     /** Sends messages after all earlier output; called outside of a batch. */
-    void push(RespPushBuffer buffer) {
+    void sendPushMessages(RespPushBuffer buffer) {
         try {
             buffer.writeTo(output);
             drainHeldOutput();
             flush();
-            buffer.checkUnread(unsentBytes(), loop.now());
+            buffer.checkUnread(unsentBytes(), loop.batchTimeMillis());
             buffers.checkLimitsAfterPush();
         } catch (BufferLimitException e) {
             failed(e);
@@ -406,10 +406,10 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     void flush() {
         // Skip the accounting in the common case that the connection holds no memory.
         if (output.flush()
-                || buffers.bytes() != 0
+                || buffers.accountedBytes() != 0
                 || !input.isEmpty()
                 || client.transaction() != null
-                || route.isForwarding()) {
+                || route.hasForwardedRequestsInFlight()) {
             updateMemoryAccounting();
         }
     }
@@ -424,7 +424,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ignored) {
         if (context.channel().isWritable()) {
-            client.markActive(loop.now());
+            client.markActive(loop.batchTimeMillis());
             // Resume in a separate task, because Netty may call this method during a write of this connection.
             EventLoopTimeSlices.scheduleNext(context.executor(), this::resume);
         }
@@ -433,21 +433,22 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     // Limits
 
     private void updateMemoryAccounting() {
-        buffers.accountHeap(input.heapBytes());
-        buffers.account(output.held(), input.capacity() + client.queuedBytes() + route.unansweredBytes());
+        buffers.updateHeapUsage(input.heapBytes());
+        buffers.updateBufferUsage(
+                output.held(), input.capacity() + client.transactionBufferBytes() + route.inFlightRequestBytes());
     }
 
     /** Checks the limits of the buffers; closes the connection if its client has read nothing for too long. */
-    void checkBuffers(long nowMillis) {
+    void enforceBufferLimits(long nowMillis) {
         try {
             updateMemoryAccounting();
             if (pushBuffer != null) {
                 pushBuffer.checkUnread(unsentBytes(), nowMillis);
             }
-            releaseUnusedPermits();
+            releaseOvercommitPermits();
             // Buffered input counts towards a stall only while the server is not the one blocking the connection.
-            if (buffers.isStalled(
-                    nowMillis, client.bytesOut(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
+            if (buffers.updateAndCheckStall(
+                    nowMillis, client.bytesOut(), isBlocked() ? 0 : input.length() + client.transactionBufferBytes())) {
                 throw new BufferLimitException("resp.output_stall_seconds");
             }
         } catch (BufferLimitException e) {
@@ -470,7 +471,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * Returns the overcommit permits that this connection no longer needs. They let one connection at a time grow its
      * buffers while memory is low.
      */
-    void releaseUnusedPermits() {
+    void releaseOvercommitPermits() {
         buffers.releaseUnusedPermits(output.heldBytes(), blockReasons.has(RespBlockReasons.SUSPENDED));
     }
 

@@ -108,7 +108,7 @@ final class RespConnectionInput {
 
     long heapBytes() {
         RespParser current = parser;
-        return current == null ? 0 : current.arguments().heapBytes();
+        return current == null ? 0 : current.arguments().oversizedRangeArrayBytes();
     }
 
     /** Adds input that must wait. */
@@ -121,7 +121,7 @@ final class RespConnectionInput {
     void executeOrBuffer(ByteBuf in) {
         long start = DirectBufferAddresses.of(in) + in.readerIndex();
         long end = start + in.readableBytes();
-        long unexecutedAddress = connection.execute(start, end);
+        long unexecutedAddress = connection.executeBatch(start, end);
         if (unexecutedAddress < end && !connection.isClosing()) {
             pending.copyFrom(unexecutedAddress, (int) (end - unexecutedAddress), parser);
         }
@@ -138,7 +138,7 @@ final class RespConnectionInput {
             return;
         }
         long start = pending.address();
-        long unexecutedAddress = connection.execute(start, start + length);
+        long unexecutedAddress = connection.executeBatch(start, start + length);
         pending.skip((int) (unexecutedAddress - start), parser);
     }
 

@@ -75,7 +75,7 @@ final class RespConnectionOutput {
                 return false;
             }
         }
-        List<ReplyPart> parts = reply.take();
+        List<ReplyPart> parts = reply.takeParts();
         if (parts.isEmpty()) {
             return false;
         }
@@ -107,7 +107,7 @@ final class RespConnectionOutput {
     }
 
     private void write(ByteBuf buffer) {
-        ByteBuf ready = ConnectionBufferAccounting.forSocket(buffer, context.channel());
+        ByteBuf ready = ConnectionBufferAccounting.compactIfSocketNearlyFull(buffer, context.channel());
         recordSent(ready.readableBytes());
         var _ = context.write(ready, context.voidPromise());
         unflushed = true;
@@ -139,7 +139,7 @@ final class RespConnectionOutput {
         if (output == null || pauseCount > 0) {
             return false;
         }
-        recordSent(output.drain(context, loop.node().synced()));
+        recordSent(output.drain(context, loop.node().syncedPosition()));
         unflushed = true;
         if (output.isEmpty()) {
             held = null;

@@ -75,7 +75,7 @@ public final class RespEventLoop {
     private final RespCommandContext call;
     private final AtomicCommandExecutor atomicExecutor;
     private final RespCommandTable commands = new RespCommandTable();
-    private RespPushBuffer.@Nullable Factory pushBuffers;
+    private RespPushBuffer.@Nullable Factory pushBufferFactory;
 
     private long commandCount;
     /** The log position of the last write that has been attributed to a client. */
@@ -104,14 +104,14 @@ public final class RespEventLoop {
         this.tracer = metrics.tracer();
         this.pauseGate = new ClientPauseGate(shared, access, eventLoop);
         this.reply = new RespReplyEncoder(allocator, new ReplySizeLimit(access, leaderForwarder != null));
-        reply.limit(settings.outputBytesMax());
+        reply.setLimit(settings.outputBytesMax());
         reply.countErrorsIn(counters, metrics);
         this.fastPath = new FastPath(access, shared.accessControl(), commands, reply, metrics, counters, settings);
         this.parsers = new RespParserPool(settings.limits());
         this.slowTimer = new SlowCommandTimer(shared, settings.limits(), counters);
         this.call = new RespCommandContext(this, reply);
         this.atomicExecutor = new AtomicCommandExecutor(this, reply);
-        reply.onError(atomicExecutor::noteError);
+        reply.setErrorListener(atomicExecutor::noteError);
         this.dispatcher = new RespCommandDispatcher(this, commands, call);
         shared.handlers().register(this);
         commands.requireComplete();
@@ -158,7 +158,7 @@ public final class RespEventLoop {
         return atomicExecutor;
     }
 
-    public RespCommandContext call() {
+    public RespCommandContext commandContext() {
         return call;
     }
 
@@ -166,13 +166,13 @@ public final class RespEventLoop {
         return commands;
     }
 
-    RespPushBuffer.Factory pushBuffers() {
-        return Objects.requireNonNull(pushBuffers);
+    RespPushBuffer.Factory pushBufferFactory() {
+        return Objects.requireNonNull(pushBufferFactory);
     }
 
     /** Must be called while the handlers are registered. */
-    public void pushBuffers(RespPushBuffer.Factory factory) {
-        pushBuffers = factory;
+    public void setPushBufferFactory(RespPushBuffer.Factory factory) {
+        pushBufferFactory = factory;
     }
 
     public RespCommandMetrics metrics() {
@@ -210,7 +210,7 @@ public final class RespEventLoop {
     }
 
     /** Returns the time of the current or last batch, in milliseconds. */
-    long now() {
+    long batchTimeMillis() {
         return access.now();
     }
 
@@ -263,7 +263,7 @@ public final class RespEventLoop {
 
     /** The log position of the last write of a connection whose commands are being executed; 0 if it has written nothing. */
     public long lastWritePosition(RespConnection connection) {
-        recordWrites(connection);
+        attributeLastWriteTo(connection);
         return connection.client().lastWritePosition();
     }
 
@@ -271,8 +271,8 @@ public final class RespEventLoop {
      * Attributes the event loop's latest write to this connection, if it was not attributed yet. WAIT uses that log
      * position.
      */
-    private void recordWrites(RespConnection connection) {
-        long last = access.lastWrite();
+    private void attributeLastWriteTo(RespConnection connection) {
+        long last = access.lastWritePosition();
         if (last != lastRecordedWritePosition) {
             lastRecordedWritePosition = last;
             connection.client().recordWrite(last);
@@ -284,14 +284,14 @@ public final class RespEventLoop {
      *
      * @return the address of the first byte that is not executed
      */
-    long execute(RespConnection connection, long start, long end) {
+    long executeBatch(RespConnection connection, long start, long end) {
         long startNanos = System.nanoTime();
         RequestSpan span = tracer.begin(null, startNanos);
         if (span == null) {
-            return execute(connection, start, end, startNanos, null);
+            return executeBatch(connection, start, end, startNanos, null);
         }
         try (var _ = RequestLoggingContext.of(new RespBatchSpan(span))) {
-            return execute(connection, start, end, startNanos, span);
+            return executeBatch(connection, start, end, startNanos, span);
         }
     }
 
@@ -300,13 +300,14 @@ public final class RespEventLoop {
      *
      * @param span null if the batch is not traced; the span is exported only if a request was executed or refused
      */
-    private long execute(RespConnection connection, long start, long end, long startNanos, @Nullable RequestSpan span) {
+    private long executeBatch(
+            RespConnection connection, long start, long end, long startNanos, @Nullable RequestSpan span) {
         long commandCountBefore = commandCount;
-        lastRecordedWritePosition = access.lastWrite();
-        access.tick();
+        lastRecordedWritePosition = access.lastWritePosition();
+        access.refreshClockAndBudget();
         pauseGate.refresh();
         slowTimer.beginBatch(startNanos, end);
-        reply.begin(connection.client().isResp3(), settings.outputBytesMax());
+        reply.beginBatch(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
         RespBlockReasons blockReasons = connection.blockReasons();
         // Flush earlier while the shared buffer budget is nearly used up.
@@ -316,14 +317,14 @@ public final class RespEventLoop {
         long requestAddress = start;
         executing = true;
         try (var _ = scope.enter(connection.client())) {
-            connection.appendMessages(reply);
+            connection.appendPushMessages(reply);
             while (requestAddress < end && !blockReasons.isBlocked()) {
                 long next = executeNext(connection, requestAddress, end);
                 if (next == 0) {
                     break;
                 }
                 requestAddress = next;
-                connection.appendMessages(reply);
+                connection.appendPushMessages(reply);
                 if (reply.bytes() >= flushThresholdBytes) {
                     slowTimer.endRun(connection, System.nanoTime());
                     deliverReplies(connection);
@@ -353,26 +354,26 @@ public final class RespEventLoop {
         } finally {
             executing = false;
         }
-        connection.afterBatch();
+        connection.closeIfRequestedDuringBatch();
         long endNanos = System.nanoTime();
         slowTimer.endRun(connection, endNanos);
-        int commands = (int) (commandCount - commandCountBefore);
+        int batchCommandCount = (int) (commandCount - commandCountBefore);
         if (span != null && requestAddress > start && !connection.client().carriesHeartbeats()) {
-            endSpan(span, connection, commands);
+            endSpan(span, connection, batchCommandCount);
         }
-        metrics.recordBatch(commands, endNanos - startNanos, span);
+        metrics.recordBatch(batchCommandCount, endNanos - startNanos, span);
         return requestAddress;
     }
 
     /** Ends the span of a batch that was executed. */
-    private void endSpan(RequestSpan span, RespConnection connection, int commands) {
-        if (commands == 1) {
+    private void endSpan(RequestSpan span, RespConnection connection, int batchCommandCount) {
+        if (batchCommandCount == 1) {
             String command = connection.client().lastCommand();
             span.setCommand(command.equals(RespClientState.NO_COMMAND) ? "" : command);
-        } else if (commands > 1) {
-            span.markBatch(commands);
+        } else if (batchCommandCount > 1) {
+            span.markBatch(batchCommandCount);
         }
-        if (batchSyncPosition > node().synced()) {
+        if (batchSyncPosition > node().syncedPosition()) {
             span.beginSyncWait();
             syncBarrier.await(batchSyncPosition, span::endSyncWait);
         }
@@ -381,11 +382,11 @@ public final class RespEventLoop {
 
     /** Passes the replies so far to the connection, with the log position that must be synced before they are sent. */
     private void deliverReplies(RespConnection connection) {
-        recordWrites(connection);
+        attributeLastWriteTo(connection);
         access.endBatch();
         long syncPosition = dispatcher.takeSyncPosition();
         batchSyncPosition = syncPosition;
-        connection.deliver(reply, syncPosition);
+        connection.sendReplyWhenSynced(reply, syncPosition);
         connection.input().requireSync(syncPosition);
     }
 
@@ -394,10 +395,10 @@ public final class RespEventLoop {
      *
      * @param syncPosition the log position that must be synced before the reply is sent; 0 for none
      */
-    boolean tryReply(RespConnection connection, long syncPosition, BlockingCommand.Attempt attempt) {
-        lastRecordedWritePosition = access.lastWrite();
-        access.tick();
-        reply.begin(connection.client().isResp3(), settings.outputBytesMax());
+    boolean tryReplyToSuspended(RespConnection connection, long syncPosition, BlockingCommand.Attempt attempt) {
+        lastRecordedWritePosition = access.lastWritePosition();
+        access.refreshClockAndBudget();
+        reply.beginBatch(connection.client().isResp3(), settings.outputBytesMax());
         executing = true;
         try (var _ = scope.enter(connection.client())) {
             reply.mark();
@@ -414,24 +415,24 @@ public final class RespEventLoop {
             } finally {
                 reply.disableLimit();
             }
-            recordWrites(connection);
+            attributeLastWriteTo(connection);
             access.endBatch();
             long position = Math.max(syncPosition, access.takeAwaitedPosition());
             if (!replied) {
                 reply.discard();
                 return false;
             }
-            connection.client().markActive(now());
+            connection.client().markActive(batchTimeMillis());
             connection.blockReasons().endSuspension();
-            dispatcher.endReply(connection);
-            connection.deliver(reply, position);
+            dispatcher.applyReplyModeAndAppendPushes(connection);
+            connection.sendReplyWhenSynced(reply, position);
         } catch (Throwable e) {
             reply.discard();
             throw e;
         } finally {
             executing = false;
         }
-        connection.afterBatch();
+        connection.closeIfRequestedDuringBatch();
         return true;
     }
 
@@ -441,11 +442,11 @@ public final class RespEventLoop {
         if (parser == null || parser.parse(start, end) == 0) {
             throw new IllegalStateException("the request of a postponed command is missing");
         }
-        access.tick();
+        access.refreshClockAndBudget();
         slowTimer.beginBatch(System.nanoTime(), end);
         try (var _ = scope.enter(connection.client())) {
             if (!dispatch(connection, parser.arguments())) {
-                parser.hold();
+                parser.keepRequestForRetry();
             }
         }
         reply.discard();
@@ -461,9 +462,9 @@ public final class RespEventLoop {
             if (connection.client().allowsFastPath()
                     && pauseGate.isOpen()
                     && slowTimer.allowsRuns()
-                    && connection.route().allowsFastPath()) {
+                    && connection.route().prepareForFastPath()) {
                 long next = tryFastPath(connection, requestAddress, end);
-                if (next != FastPath.NOT_FAST) {
+                if (next != FastPath.FALL_BACK) {
                     return next == FastPath.LOG_FULL ? 0 : next;
                 }
             }
@@ -471,7 +472,7 @@ public final class RespEventLoop {
         }
         // Connections share one parser. If the request is incomplete or must wait, assign() gives the parser to this
         // connection, and hold() keeps the parsed request for the retry.
-        long next = parse(parser, connection, requestAddress, end);
+        long next = parseOrRefuse(parser, connection, requestAddress, end);
         if (next == 0) {
             parsers.assign(parser, connection);
             return 0;
@@ -480,7 +481,7 @@ public final class RespEventLoop {
         if (!connection.isClosing()
                 && parser.arguments().count() > 0
                 && !routeAndDispatch(connection, parser, requestAddress, next, end)) {
-            parser.hold();
+            parser.keepRequestForRetry();
             parsers.assign(parser, connection);
             return 0;
         }
@@ -491,7 +492,7 @@ public final class RespEventLoop {
     private long tryFastPath(RespConnection connection, long requestAddress, long end) {
         try {
             fastPath.prefetch(requestAddress, end);
-            long next = fastPath.execute(requestAddress, end);
+            long next = fastPath.tryExecute(requestAddress, end);
             if (next > 0) {
                 commandCount++;
                 slowTimer.recordFastPathCommand(connection, requestAddress);
@@ -501,7 +502,7 @@ public final class RespEventLoop {
             return next;
         } catch (SynapException e) {
             // Nothing was changed or written: the general path replies with the error.
-            return FastPath.NOT_FAST;
+            return FastPath.FALL_BACK;
         }
     }
 
@@ -509,12 +510,12 @@ public final class RespEventLoop {
      * Returns the address after the request, or 0 if it is incomplete. Malformed input is refused, and all remaining
      * input is skipped.
      */
-    private long parse(RespParser parser, RespConnection connection, long requestAddress, long end) {
+    private long parseOrRefuse(RespParser parser, RespConnection connection, long requestAddress, long end) {
         try {
             return parser.parse(requestAddress, end);
         } catch (SynapException e) {
             parser.reset();
-            dispatcher.refuseMalformed(connection, e);
+            dispatcher.replyProtocolErrorAndClose(connection, e);
             return end;
         }
     }
@@ -522,7 +523,7 @@ public final class RespEventLoop {
     /** Executes a request locally or forwards it to the leader. Returns false if it must wait. */
     private boolean routeAndDispatch(
             RespConnection connection, RespParser request, long requestAddress, long requestEnd, long inputEnd) {
-        return switch (connection.route().decide(request, requestAddress, requestEnd, inputEnd)) {
+        return switch (connection.route().routeRequest(request, requestAddress, requestEnd, inputEnd)) {
             case DISPATCH -> dispatch(connection, request.arguments());
             case FORWARDED -> true;
             case WAIT -> false;

@@ -57,10 +57,12 @@ public final class RespLeaderForwarder {
         this.context = context;
         this.tls = tls;
         this.router = new LeaderRouter(node, vertx, context);
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         if (leaderTracker != null) {
             RespHeartbeatSender heartbeats = new RespHeartbeatSender(vertx, router, tls);
-            leaderTracker.sessionClient().useResp(LeaderRouter.heartbeatsOn(context, heartbeats::send));
+            leaderTracker
+                    .sessionClient()
+                    .setRespTransport(LeaderRouter.heartbeatTransportOn(context, heartbeats::send));
         }
     }
 
@@ -102,7 +104,7 @@ public final class RespLeaderForwarder {
                 }
             }
         };
-        context.runOnContext(start -> router.findLeader(request));
+        context.runOnContext(start -> router.routeToLeader(request));
     }
 
     private void connect(RespConnection connection, Server leader, Ticket ticket, Runnable retry) {
@@ -140,7 +142,7 @@ public final class RespLeaderForwarder {
         RespClientState client = connection.client();
         List<List<String>> commands = new ArrayList<>();
         commands.add(relayCommand(client, leader, ticket));
-        List<String> login = client.login();
+        List<String> login = client.credentials();
         if (!login.isEmpty()) {
             commands.add(List.of("AUTH", login.getFirst(), login.getLast()));
         }
@@ -204,7 +206,7 @@ public final class RespLeaderForwarder {
                 vertxHandler.channel(),
                 connection.client().replyMode() != RespClientState.ReplyMode.ON);
         vertxHandler.pipeline().addBefore(vertxHandler.name(), "upstream", upstream);
-        Runnable onLeaderLost = upstream::leaderLost;
+        Runnable onLeaderLost = upstream::onLeaderLost;
         router.addInFlight(onLeaderLost, leader, ticket);
         var _ = vertxHandler.channel().closeFuture().addListener(_ -> {
             router.removeInFlight(onLeaderLost);
@@ -213,7 +215,7 @@ public final class RespLeaderForwarder {
                 ticket.revoke();
             }
         });
-        connection.route().attach(upstream);
+        connection.route().attachUpstreamAndResume(upstream);
     }
 
     private void startTunnel(RespConnection connection, Server leader, Ticket ticket, NetSocket socket) {
@@ -224,7 +226,7 @@ public final class RespLeaderForwarder {
         };
         router.addInFlight(onLeaderLost, leader, ticket);
         tunnel.onEnd(() -> router.removeInFlight(onLeaderLost));
-        String mode = connection.client().replyMode().forNextCommand();
+        String mode = connection.client().replyMode().clientReplyArgument();
         if (!mode.isEmpty()) {
             tunnel.send(VertxInternals.unwrap(encode(List.of("CLIENT", "REPLY", mode))));
         }

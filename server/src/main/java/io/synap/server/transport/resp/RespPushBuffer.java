@@ -130,14 +130,14 @@ public abstract class RespPushBuffer {
     /** Writes the collected messages. During a command they follow its reply instead. */
     public void flush() {
         if (!connection.isInBatch()) {
-            connection.push(this);
+            connection.sendPushMessages(this);
         }
     }
 
     /** Moves the collected messages to the output, after all earlier output. */
     void writeTo(RespConnectionOutput output) {
         // Messages wait while a reply relayed from the leader is only partly written.
-        ByteBuf messages = connection.route().isInReply() ? null : take();
+        ByteBuf messages = connection.route().hasPartlyRelayedReply() ? null : take();
         if (messages != null) {
             output.push(messages);
         }
@@ -145,10 +145,10 @@ public abstract class RespPushBuffer {
 
     /** Moves the collected messages to a reply buffer, where they survive a rewind of the reply. */
     void writeTo(RespReplyEncoder reply) {
-        if (buffer == null || connection.route().isInReply()) {
+        if (buffer == null || connection.route().hasPartlyRelayedReply()) {
             return;
         }
-        reply.push(bufferAddress, usedBytes);
+        reply.appendEncodedPushes(bufferAddress, usedBytes);
         release();
     }
 

@@ -59,11 +59,11 @@ public final class RespSharedState {
         this.connectionRegistry = new RespConnectionRegistry(node);
         this.statistics = new RespInfoStatistics(loops, connectionRegistry);
         this.startedMillis = node.time().steadyMillis();
-        this.startedWallMillis = node.clock().millis();
+        this.startedWallMillis = node.wallClock().millis();
         this.dynamicSettings = settings.dynamicSettings();
         this.buffers = new ConnectionBufferBudget(settings.buffersBytesMax());
         this.role = node.role();
-        if (node.leadership() != null) {
+        if (node.leaderTracker() != null) {
             node.onRoleChange(this::roleChanged);
         }
     }
@@ -85,7 +85,7 @@ public final class RespSharedState {
      */
     boolean isSteppingDown() {
         // The recorded role is still PRIMARY if the role change callback has not run yet.
-        return node.leadership() != null && (steppingDown || role == ReplicationRole.PRIMARY);
+        return node.leaderTracker() != null && (steppingDown || role == ReplicationRole.PRIMARY);
     }
 
     RespSettings settings() {

@@ -58,8 +58,8 @@ final class RespVerticle extends AbstractVerticle {
     public void start(Promise<Void> started) {
         EventLoop eventLoop = VertxInternals.eventLoop(context);
         RespLeaderForwarder leaderForwarder = new RespLeaderForwarder(shared.node(), vertx, context, peerTls);
-        ShardAccessor access = shared.node().newAccess();
-        access.coalesceWakeUpsOn(eventLoop);
+        ShardAccessor access = shared.node().newAccessor();
+        access.bindToEventLoop(eventLoop);
         RespEventLoop respLoop =
                 new RespEventLoop(shared, eventLoop, access, ByteBufAllocator.DEFAULT, metrics, leaderForwarder);
         loop = respLoop;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp;
 
-/** The work of a long command, see {@link RespCommandContext#run}. Confined to one event loop. No lock is held between two steps. */
+/** The work of a long command, see {@link RespCommandContext#runResumable}. Confined to one event loop. No lock is held between two steps. */
 public interface ResumableCommand extends AutoCloseable {
     /** The target number of items per step. */
     int ITEMS_PER_STEP = 256;

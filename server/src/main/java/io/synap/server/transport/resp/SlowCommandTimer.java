@@ -179,7 +179,7 @@ public final class SlowCommandTimer {
     private void log(RespCaller connection, long elapsedNanos, List<byte[]> arguments) {
         shared.slowLog()
                 .add(
-                        shared.node().clock().millis(),
+                        shared.node().wallClock().millis(),
                         elapsedNanos,
                         arguments,
                         connection.client().address(),

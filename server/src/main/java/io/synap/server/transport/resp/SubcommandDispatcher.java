@@ -83,7 +83,7 @@ public final class SubcommandDispatcher implements RespCommandHandler {
                             + commandName
                             + " HELP.");
         }
-        call.name(subcommand.fullName());
+        call.setSubcommandName(subcommand.fullName());
         if (!subcommand.accepts(call.count())) {
             throw call.arityError();
         }

@@ -82,7 +82,7 @@ final class TrackingInvalidationQueue {
             reply.disableLimit();
             try {
                 write(reply);
-                connection.deliver(reply, 0);
+                connection.sendReplyWhenSynced(reply, 0);
                 connection.flush();
                 connection.buffers().checkLimitsAfterPush();
             } catch (BufferLimitException e) {
@@ -112,7 +112,7 @@ final class TrackingInvalidationQueue {
         RespClientState client = connection.client();
         try {
             if (brokenRedirectId != 0 && client.isResp3()) {
-                reply.push(2);
+                reply.pushHeader(2);
                 reply.bulk("tracking-redir-broken");
                 reply.integer(brokenRedirectId);
             }
@@ -144,10 +144,10 @@ final class TrackingInvalidationQueue {
 
     private static void writeHeader(RespReplyEncoder reply) {
         if (reply.isResp3()) {
-            reply.push(2);
+            reply.pushHeader(2);
             reply.bulk("invalidate");
         } else {
-            reply.push(3);
+            reply.pushHeader(3);
             reply.bulk("message");
             reply.bulk("__redis__:invalidate");
         }

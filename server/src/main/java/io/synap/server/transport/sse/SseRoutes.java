@@ -67,7 +67,7 @@ public final class SseRoutes implements SubscriptionTransport {
     private RouteHandler handler(SubscriptionRoute subscriptionRoute) {
         return exchange -> {
             if (exchange.isHead()) {
-                exchange.contentType(HeaderNames.EVENTS);
+                exchange.setContentType(HeaderNames.EVENT_STREAM);
                 return;
             }
             RetainedHeapLimit.check();
@@ -76,10 +76,10 @@ public final class SseRoutes implements SubscriptionTransport {
                     .source()
                     .open(new SseSubscribeCall(exchange, subscriptionRoute.dialect()), stream);
             exchange.authState().noteSubscriptionOrWait();
-            exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.NO_STORE_NO_TRANSFORM)
-                    .replyHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);
-            stream.keepHookSession();
-            stream.begin(exchange.takeOver(HeaderNames.EVENTS), subscription);
+            exchange.addResponseHeader(HeaderNames.CACHE_CONTROL, HeaderNames.NO_STORE_NO_TRANSFORM)
+                    .addResponseHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);
+            stream.adoptHookSession();
+            stream.begin(exchange.beginEventStream(HeaderNames.EVENT_STREAM), subscription);
         };
     }
 

@@ -26,14 +26,15 @@ import org.slf4j.LoggerFactory;
  * One client's stream of server-sent events: an HTTP response that stays open. Confined to its event loop.
  *
  * <p>The source (the subscription) asks for the {@link #capacity}, and then sends events. They are collected until
- * {@link #flush}, which writes them, or keeps them in {@link #held} until the write-ahead log is synced. All bytes that
+ * {@link #flush}, which writes them, or keeps them in {@link #batchesAwaitingSync} until the write-ahead log is synced. All bytes that
  * the client has not read count towards one limit. At the limit the source must wait, so a slow client uses a bounded
  * amount of memory.
  */
 final class SseStream implements SubscriptionSink {
     private static final Logger LOG = LoggerFactory.getLogger(SseStream.class);
     /** The estimated size of an event, used to convert free bytes into a number of events. */
-    private static final int EVENT_BYTES = 4096;
+    private static final int ESTIMATED_EVENT_BYTES = 4096;
+
     /**
      * Events that bypass flow control (their credit cost is 0) may fill the buffer to this multiple of the limit. Above
      * it, the stream ends with SLOW_CONSUMER.
@@ -42,14 +43,14 @@ final class SseStream implements SubscriptionSink {
 
     private static final byte[] RETRY = ascii("retry: 2000\n\n");
     private static final byte[] PING = ascii(": ping\n\n");
-    private static final byte[] ID = ascii("id: ");
-    private static final byte[] TYPE = ascii("event: ");
-    private static final byte[] DATA = ascii("\ndata: {");
-    private static final byte[] END = ascii("}\n\n");
+    private static final byte[] ID_PREFIX = ascii("id: ");
+    private static final byte[] TYPE_PREFIX = ascii("event: ");
+    private static final byte[] DATA_PREFIX = ascii("\ndata: {");
+    private static final byte[] EVENT_TERMINATOR = ascii("}\n\n");
 
     private final SseStreamRegistry streams;
     private final HttpServerExchange exchange;
-    private final ArrayDeque<Buffer> held = new ArrayDeque<>();
+    private final ArrayDeque<Buffer> batchesAwaitingSync = new ArrayDeque<>();
     private @Nullable HttpServerResponse response;
     private @Nullable SubscriptionHandle subscription;
     private @Nullable HookSession hookSession;
@@ -83,7 +84,7 @@ final class SseStream implements SubscriptionSink {
      * Takes over the request's hook session (its state for the callbacks to the application's backend), so that the
      * session ends with the stream.
      */
-    void keepHookSession() {
+    void adoptHookSession() {
         hookSession = exchange.hookSession();
         exchange.setHookSession(null);
     }
@@ -93,19 +94,19 @@ final class SseStream implements SubscriptionSink {
         response = httpResponse;
         subscription = handle;
         lastProgressNanos = System.nanoTime();
-        httpResponse.closeHandler(ignored -> close());
-        httpResponse.exceptionHandler(cause -> close());
+        httpResponse.closeHandler(ignored -> releaseResources());
+        httpResponse.exceptionHandler(cause -> releaseResources());
         streams.add(this);
         lastWriteNanos = lastProgressNanos;
         CompletionStage<?> ready = handle.ready();
         if (ready == null) {
-            confirm(httpResponse, handle);
+            sendConnectedAndStartSource(httpResponse, handle);
             return;
         }
         var _ = ready.whenCompleteAsync(
                 (_, failure) -> {
                     if (failure == null) {
-                        confirm(httpResponse, handle);
+                        sendConnectedAndStartSource(httpResponse, handle);
                     } else {
                         Throwable reason = failure instanceof CompletionException ? failure.getCause() : failure;
                         end(
@@ -126,23 +127,23 @@ final class SseStream implements SubscriptionSink {
     }
 
     /** Sends the reconnect delay and the {@code connected} event, and starts the source. */
-    private void confirm(HttpServerResponse httpResponse, SubscriptionHandle handle) {
-        batch().appendBytes(RETRY);
+    private void sendConnectedAndStartSource(HttpServerResponse httpResponse, SubscriptionHandle handle) {
+        getOrCreateBatch().appendBytes(RETRY);
         JsonResultEncoder out = new JsonResultEncoder(256);
         out.name("type").text("connected");
         handle.describe(out);
-        append("connected", handle.cursor(), out.toArray());
+        appendEvent("connected", handle.cursor(), out.toArray());
         // endBatch() returns the log position that must be synced before the confirmation is sent.
         flush(streams.endBatch());
         if (httpResponse.closed()) {
             // The client disconnected while its request waited for log capacity.
-            close();
+            releaseResources();
         } else {
-            resume();
+            resumeSource();
         }
     }
 
-    private Buffer batch() {
+    private Buffer getOrCreateBatch() {
         Buffer buffer = batch;
         if (buffer == null) {
             buffer = Buffer.buffer(512);
@@ -166,7 +167,7 @@ final class SseStream implements SubscriptionSink {
             sourcePaused = true;
             return 0;
         }
-        return (int) (1 + freeBytes / EVENT_BYTES);
+        return (int) (1 + freeBytes / ESTIMATED_EVENT_BYTES);
     }
 
     /** Reports this stream's buffered bytes to the budget that all streams of the event loop share. */
@@ -186,7 +187,7 @@ final class SseStream implements SubscriptionSink {
         if (closed || ending) {
             return;
         }
-        append(event.type(), event.cursor(), event.json());
+        appendEvent(event.type(), event.cursor(), event.json());
         streams.metrics().recordSent(1);
         if (usedBytes() > (long) EXCESS_FACTOR * streams.limits().outputBytesMax() && event.credit() == 0) {
             end(new SynapException(ErrorCode.SLOW_CONSUMER));
@@ -194,12 +195,12 @@ final class SseStream implements SubscriptionSink {
     }
 
     /** Appends an event. Line breaks in stored JSON become spaces, because a line break would end the data. */
-    private void append(String type, @Nullable String cursor, byte[] jsonFields) {
-        Buffer buffer = batch();
+    private void appendEvent(String type, @Nullable String cursor, byte[] jsonFields) {
+        Buffer buffer = getOrCreateBatch();
         if (cursor != null) {
-            buffer.appendBytes(ID).appendString(cursor).appendByte((byte) '\n');
+            buffer.appendBytes(ID_PREFIX).appendString(cursor).appendByte((byte) '\n');
         }
-        buffer.appendBytes(TYPE).appendString(type).appendBytes(DATA);
+        buffer.appendBytes(TYPE_PREFIX).appendString(type).appendBytes(DATA_PREFIX);
         int from = 0;
         for (int i = 0; i < jsonFields.length; i++) {
             if (jsonFields[i] == '\n' || jsonFields[i] == '\r') {
@@ -207,7 +208,7 @@ final class SseStream implements SubscriptionSink {
                 from = i + 1;
             }
         }
-        buffer.appendBytes(jsonFields, from, jsonFields.length - from).appendBytes(END);
+        buffer.appendBytes(jsonFields, from, jsonFields.length - from).appendBytes(EVENT_TERMINATOR);
     }
 
     @Override
@@ -217,16 +218,16 @@ final class SseStream implements SubscriptionSink {
             return;
         }
         batch = null;
-        if (syncPosition == 0 && held.isEmpty()) {
+        if (syncPosition == 0 && batchesAwaitingSync.isEmpty()) {
             write(bytes);
             return;
         }
         heldBytes += bytes.length();
         if (syncPosition == 0) {
             // These events need no sync, but must not overtake the held ones.
-            held.getLast().appendBuffer(bytes);
+            batchesAwaitingSync.getLast().appendBuffer(bytes);
         } else {
-            held.add(bytes);
+            batchesAwaitingSync.add(bytes);
             streams.syncBarrier().await(syncPosition, this::sendOldestHeld);
         }
         updateBudget();
@@ -237,7 +238,7 @@ final class SseStream implements SubscriptionSink {
         if (closed) {
             return;
         }
-        Buffer bytes = held.remove();
+        Buffer bytes = batchesAwaitingSync.remove();
         heldBytes -= bytes.length();
         write(bytes);
         finishIfEnding();
@@ -266,11 +267,11 @@ final class SseStream implements SubscriptionSink {
         if (sourcePaused && !closed && usedBytes() <= streams.limits().streamBytesMax(streams.budget()) / 2) {
             sourcePaused = false;
             // Resume in a separate task, because the source itself may be on the call stack.
-            loop().execute(this::resume);
+            loop().execute(this::resumeSource);
         }
     }
 
-    private void resume() {
+    private void resumeSource() {
         SubscriptionHandle handle = subscription;
         if (closed || ending || handle == null) {
             return;
@@ -294,11 +295,12 @@ final class SseStream implements SubscriptionSink {
         if (!failsOver && reason.code() != ErrorCode.SHUTTING_DOWN && !(reason instanceof ShardNotServedException)) {
             // The end event stops the client from reconnecting, so it is not sent after a shutdown, a failover or a
             // shard migration.
-            append("end", null, endEventJson(reason));
+            appendEvent("end", null, endEventJson(reason));
             flush(0);
         } else if (failsOver) {
-            batch().appendBytes(comment(
-                    reason.code() == ErrorCode.NO_LEADER ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST));
+            getOrCreateBatch()
+                    .appendBytes(encodeReasonComment(
+                            reason.code() == ErrorCode.NO_LEADER ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST));
             flush(0);
         }
         ending = true;
@@ -312,7 +314,7 @@ final class SseStream implements SubscriptionSink {
      * Encodes the reason for ending a stream whose client should reconnect. It is an SSE comment, because clients could
      * mistake an event for data.
      */
-    private static byte[] comment(ErrorCode code) {
+    private static byte[] encodeReasonComment(ErrorCode code) {
         return ascii(": " + code.name() + "\n\n");
     }
 
@@ -324,25 +326,25 @@ final class SseStream implements SubscriptionSink {
     }
 
     private void finishIfEnding() {
-        if (ending && held.isEmpty()) {
-            finish();
+        if (ending && batchesAwaitingSync.isEmpty()) {
+            endResponseAndClose();
         }
     }
 
-    private void finish() {
+    private void endResponseAndClose() {
         HttpServerResponse httpResponse = response;
         if (httpResponse != null && !httpResponse.ended() && !httpResponse.closed()) {
             httpResponse.end();
-            exchange.endTakeOver();
+            exchange.endEventStream();
         }
-        close();
+        releaseResources();
     }
 
     /**
      * Disconnects a stalled client, or sends a ping on an idle stream. Called periodically with
      * {@link System#nanoTime}.
      */
-    void sweep(long now) {
+    void checkStallAndPing(long now) {
         HttpServerResponse httpResponse = response;
         long stallMillis = streams.limits().stallMillis();
         if (httpResponse != null
@@ -352,9 +354,9 @@ final class SseStream implements SubscriptionSink {
             LOG.warn("a client of server-sent events read nothing for {} ms and is disconnected", stallMillis);
             streams.metrics().recordSlowConsumer();
             exchange.closeConnection();
-            close();
+            releaseResources();
         } else if (unsentBytes == 0
-                && held.isEmpty()
+                && batchesAwaitingSync.isEmpty()
                 && batch == null
                 && now - lastWriteNanos > streams.limits().pingMillis() * 1_000_000) {
             write(Buffer.buffer(PING));
@@ -362,21 +364,21 @@ final class SseStream implements SubscriptionSink {
     }
 
     /** Ends the stream so that its client reconnects. */
-    void stop(ErrorCode reason) {
-        held.clear();
+    void endForReconnect(ErrorCode reason) {
+        batchesAwaitingSync.clear();
         batch = null;
         if (!closed && reason != ErrorCode.SHUTTING_DOWN) {
-            write(Buffer.buffer(comment(reason)));
+            write(Buffer.buffer(encodeReasonComment(reason)));
         }
-        finish();
+        endResponseAndClose();
     }
 
-    private void close() {
+    private void releaseResources() {
         if (closed) {
             return;
         }
         closed = true;
-        held.clear();
+        batchesAwaitingSync.clear();
         heldBytes = 0;
         batch = null;
         updateBudget();

@@ -84,7 +84,7 @@ final class SseStreamRegistry {
         lastSweepNanos = now;
         // Iterate over a copy, because disconnected streams remove themselves from the set.
         for (SseStream stream : new ArrayList<>(openStreams)) {
-            stream.sweep(now);
+            stream.checkStallAndPing(now);
         }
     }
 
@@ -94,6 +94,6 @@ final class SseStreamRegistry {
 
     /** Ends streams so that their clients reconnect. */
     void close(Predicate<SseStream> filter, ErrorCode reason) {
-        openStreams.stream().filter(filter).toList().forEach(stream -> stream.stop(reason));
+        openStreams.stream().filter(filter).toList().forEach(stream -> stream.endForReconnect(reason));
     }
 }

@@ -35,7 +35,7 @@ final class ClosingHandshake {
             code = closeCode;
             startNanos = System.nanoTime();
             if (closeCode != CloseCode.ABNORMAL) {
-                output.close(closeCode, reason);
+                output.queueCloseFrame(closeCode, reason);
             }
         }
     }

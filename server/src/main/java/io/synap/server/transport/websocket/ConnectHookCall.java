@@ -23,8 +23,8 @@ final class ConnectHookCall extends WebSocketCall {
      * log in with a command; the hook then runs before its next command.
      */
     static @Nullable ConnectHookCall ifDue(WebSocketConnection connection) {
-        HookSession hookSession = connection.upgrade().hookSession();
-        ClientIdentity client = connection.upgrade().authState().identity();
+        HookSession hookSession = connection.protocolUpgrade().hookSession();
+        ClientIdentity client = connection.protocolUpgrade().authState().identity();
         boolean isDue = hookSession != null
                 && hookSession.needsConnectHook(client)
                 && (client.isValid() || hookSession.hasHookCredentials());
@@ -56,7 +56,7 @@ final class ConnectHookCall extends WebSocketCall {
         if (refusal == null) {
             connection.pipeline().onOpeningCallDone(this);
         } else {
-            connection.refuse(this, refusal.code(), String.valueOf(refusal.getMessage()));
+            connection.closeAfterFailedOpeningCall(this, refusal.code(), String.valueOf(refusal.getMessage()));
         }
     }
 }

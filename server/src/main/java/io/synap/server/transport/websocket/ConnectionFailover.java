@@ -53,14 +53,14 @@ final class ConnectionFailover {
         this.connection = connection;
     }
 
-    CompletableFuture<Long> fence(MemberLinks links) {
+    CompletableFuture<Long> getOrRequestReadFence(MemberLinks links) {
         if (cachedFence == null) {
             cachedFence = links.fence();
         }
         return cachedFence;
     }
 
-    void discardFence() {
+    void discardReadFence() {
         cachedFence = null;
     }
 
@@ -90,14 +90,14 @@ final class ConnectionFailover {
             pathSubscription.detach();
             connection.closePathSubscription();
             // Create the forwarder, which opens the link in the connection's next event loop iteration.
-            var _ = connection.pipeline().forwarder();
+            var _ = connection.pipeline().getOrCreateForwarder();
             connection.scheduleIteration();
         }
     }
 
     /** Returns the path subscription if it is served over a forwarding link; otherwise null. */
     @Nullable
-    ForwardedPathSubscription forwardedPath() {
+    ForwardedPathSubscription forwardedPathSubscription() {
         return isPathForwarded ? pathSubscription : null;
     }
 
@@ -108,7 +108,7 @@ final class ConnectionFailover {
      * @param progress the saved cursor and flow control credit; null unless the call resumes a subscription
      * @return whether another leader can resume the subscription
      */
-    static boolean trackSubscription(WebSocketCommandCall call, @Nullable SubscriptionProgress progress) {
+    static boolean prepareSubscriptionForFailover(WebSocketCommandCall call, @Nullable SubscriptionProgress progress) {
         WebSocketConnection connection = call.connection;
         String name = call.subscriptionName();
         ConnectionSubscriptionSink sink =
@@ -134,14 +134,17 @@ final class ConnectionFailover {
         // request must also be small enough to retain.
         boolean resumable = (command.family() == CommandFamily.QUEUE
                         || (sink.cursor() != null && !call.payload().has("presence")))
-                && call.encoded().length <= RETAINED_REQUEST_BYTES_MAX;
+                && call.encodeAsSingleMessage().length <= RETAINED_REQUEST_BYTES_MAX;
         if (needsLeader) {
-            connection.pipeline().failover().subscribedOnLeader(name, resumable ? Optional.of(call) : Optional.empty());
+            connection
+                    .pipeline()
+                    .getOrCreateFailover()
+                    .registerLeaderSubscription(name, resumable ? Optional.of(call) : Optional.empty());
         }
         return resumable;
     }
 
-    private void subscribedOnLeader(String name, Optional<WebSocketCommandCall> request) {
+    private void registerLeaderSubscription(String name, Optional<WebSocketCommandCall> request) {
         leaderSubscriptions.put(name, request);
     }
 
@@ -150,12 +153,12 @@ final class ConnectionFailover {
     }
 
     /** Returns whether a local subscription needs the leader. A null name means the path subscription. */
-    boolean needsLeader(@Nullable String name) {
+    boolean subscriptionNeedsLeader(@Nullable String name) {
         return name == null ? pathSubscription != null : leaderSubscriptions.containsKey(name);
     }
 
     /** Called when this node stops being the leader. Moves the subscriptions to the next leader, or interrupts them. */
-    void leadershipEnded() {
+    void onLeadershipEnded() {
         // A follower that reloads its data also gets this call. If it has a link to the unchanged leader, its
         // transactions may still be open there, so they do not count as discarded.
         if (tryContinueAfterLeaderChange(!connection.pipeline().hasLeaderLink())) {
@@ -165,7 +168,8 @@ final class ConnectionFailover {
                         connection.subscriptionRegistry().sink(name);
                 if (sink != null) {
                     request.ifPresentOrElse(
-                            call -> resubscribe(call, SubscriptionProgress.of(sink)), () -> interrupt(name, null));
+                            call -> resubscribe(call, SubscriptionProgress.of(sink)),
+                            () -> endSubscriptionWithLeaderLost(name, null));
                 }
             });
         }
@@ -192,9 +196,9 @@ final class ConnectionFailover {
 
     /** Opens a subscription on the next leader. The client gets no second confirmation. */
     void resubscribe(WebSocketCommandCall subscribeCall, SubscriptionProgress progress) {
-        release(Objects.requireNonNull(subscribeCall.subscriptionName()));
-        connection.endpoint().count(MemberLinks.Event.RESUBSCRIBED);
-        connection.pipeline().resubscribe(subscribeCall.resubscription(progress));
+        releaseSubscription(Objects.requireNonNull(subscribeCall.subscriptionName()));
+        connection.endpoint().recordLinkEvent(MemberLinks.Event.RESUBSCRIBED);
+        connection.pipeline().resubscribe(subscribeCall.newResubscription(progress));
     }
 
     /**
@@ -202,8 +206,8 @@ final class ConnectionFailover {
      *
      * @param header the header of the subscribe request, if a member has forwarded it
      */
-    void interrupt(String name, @Nullable ForwardedRequestHeader header) {
-        release(name);
+    void endSubscriptionWithLeaderLost(String name, @Nullable ForwardedRequestHeader header) {
+        releaseSubscription(name);
         ForwardingLinkServer linkServer = connection.pipeline().linkServer();
         if (linkServer != null && header != null) {
             linkServer.send(ReplyHeader.INTERRUPTED, header.number());
@@ -216,7 +220,7 @@ final class ConnectionFailover {
         }
     }
 
-    private void release(String name) {
+    private void releaseSubscription(String name) {
         ForwardingLinkServer linkServer = connection.pipeline().linkServer();
         if (linkServer != null) {
             linkServer.onSubscriptionSuspended(name);
@@ -232,7 +236,7 @@ final class ConnectionFailover {
      * Closes the connection because the endpoint stops. A former leader stops only to reload its data, so its clients
      * get LEADER_LOST. A forwarding link always gets GOING_AWAY, on which its member retries the requests.
      */
-    void closeAtStop() {
+    void closeOnEndpointStop() {
         WebSocketEndpoint endpoint = connection.endpoint();
         if (endpoint.hasSteppedDown()
                 && endpoint.servesOwnClients()
@@ -243,7 +247,7 @@ final class ConnectionFailover {
         }
     }
 
-    void closeWithoutLeader() {
+    void closeWithNoLeaderError() {
         connection.close(CloseCode.of(ErrorCode.NO_LEADER), "this member reaches no leader; connect to another one");
     }
 
@@ -283,7 +287,7 @@ final class ConnectionFailover {
             }
             return link.survivesFailover();
         }
-        connection.endpoint().count(MemberLinks.Event.LOST);
+        connection.endpoint().recordLinkEvent(MemberLinks.Event.LOST);
         // Short commands of the compatible API, and clients that opted in with leader_lost=reply, get the error. Other
         // clients are disconnected.
         if (call.dialect() == ApiDialect.SHORT || connection.pipeline().acceptsLeaderLost()) {

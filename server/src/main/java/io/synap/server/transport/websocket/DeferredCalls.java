@@ -67,7 +67,7 @@ final class DeferredCalls {
     WebSocketCommandCall findWaiting(String id, long beforeNumber) {
         for (WebSocketCall deferred : calls) {
             if (deferred instanceof WebSocketCommandCall call
-                    && call.number() < beforeNumber
+                    && call.requestNumber() < beforeNumber
                     && call.mayWait()
                     && call.hasId(id)) {
                 return call;

@@ -67,7 +67,7 @@ final class ForwardedRequest {
      */
     void saveRemainingTimeout() {
         // Waiting for earlier requests, or for the target of a cancel, does not count towards the timeout.
-        if (!call.mayWait() && !call.awaitsEarlierRequests() && call.cancelTarget == 0) {
+        if (!call.mayWait() && !call.awaitsEarlierRequests() && call.cancelTargetNumber == 0) {
             call.routingNanosLeft = deadlineNanos - System.nanoTime();
         }
     }
@@ -77,7 +77,7 @@ final class ForwardedRequest {
      * request that it cancels.
      */
     boolean isForLeader() {
-        return shard == ShardGroupTopology.LEADER && targetSubscription == null && call.cancelTarget == 0;
+        return shard == ShardGroupTopology.LEADER && targetSubscription == null && call.cancelTargetNumber == 0;
     }
 
     /**
@@ -88,7 +88,7 @@ final class ForwardedRequest {
         CommandSpec command = call.command();
         return command == null
                 || ((command.mayWrite() || command.permission() != Permission.READ)
-                        && !command.waits()
+                        && !command.mayBlock()
                         && call.subscriptionName() == null);
     }
 
@@ -98,7 +98,7 @@ final class ForwardedRequest {
      */
     boolean isSequential() {
         CommandSpec command = call.command();
-        return command == null || writes(call) || (!command.waits() && command.family() != CommandFamily.LOGS);
+        return command == null || writes(call) || (!command.mayBlock() && command.family() != CommandFamily.LOGS);
     }
 
     /**
@@ -107,7 +107,7 @@ final class ForwardedRequest {
      */
     boolean mustPrecede(CommandSpec read) {
         CommandSpec command = call.command();
-        return command == null || !command.waits() || (command.writes() && command.domain() == read.domain());
+        return command == null || !command.mayBlock() || (command.writes() && command.domain() == read.domain());
     }
 
     /** Detaches the request from its link, so that it is sent again after a delay. */
@@ -162,7 +162,7 @@ final class ForwardedRequest {
         // A receive command is recognized by its no_ack argument. It uses leases unless the request sets that argument.
         JsonNode noAck = call.payload().find(DeliveryFields.NO_ACK);
         return command != null
-                && command.waits()
+                && command.mayBlock()
                 && (noAck == null || !noAck.asBoolean(true))
                 && command.argumentSchema().fields().stream()
                         .anyMatch(field -> field.name().equals(DeliveryFields.NO_ACK.name()));
@@ -170,7 +170,7 @@ final class ForwardedRequest {
 
     private boolean isIdempotent() {
         CommandSpec command = call.command();
-        return command != null && command.retry() == RetrySafety.FREELY;
+        return command != null && command.retrySafety() == RetrySafety.FREELY;
     }
 
     /** Returns the mask of the shards that the arguments name, or -1 (all shards) if they are unknown. */
@@ -182,8 +182,8 @@ final class ForwardedRequest {
         if (!command.needsData()) {
             return 0;
         }
-        long shardMask = command.names().isEmpty() ? -1L : 0;
-        for (CommandSpec.Name nameSpec : command.names()) {
+        long shardMask = command.resourceArguments().isEmpty() ? -1L : 0;
+        for (CommandSpec.ResourceArgument nameSpec : command.resourceArguments()) {
             JsonNode name = call.payload().find(nameSpec.argument());
             shardMask |= name != null && name.isTextual()
                     ? 1L << HashSlots.shardOf(name.textValue().getBytes(StandardCharsets.UTF_8))

@@ -40,13 +40,13 @@ final class ForwardingLinkClient {
     private static final long NO_REPLY = -1;
 
     /** The shards of the requests that are in flight; bit i is shard i. */
-    long busyShards;
+    long inFlightShardMask;
 
     /**
      * The shards for which the other node has returned a request unexecuted. It returns all later requests for them
      * too, until a request header reopens them.
      */
-    long closedShards;
+    long closedShardMask;
 
     private final WebSocketConnection connection;
     private final ShardGroupForwarder forwarder;
@@ -62,7 +62,7 @@ final class ForwardingLinkClient {
     private byte @Nullable [] replayedLogin;
 
     /** The number of the request whose reply arrives next. */
-    private long replyNumber = NO_REPLY;
+    private long nextReplyRequestNumber = NO_REPLY;
 
     /** The current or most recent fragmented reply. */
     private @Nullable ForwardedReplyFragments fragments;
@@ -111,12 +111,12 @@ final class ForwardingLinkClient {
                 .open(
                         leader,
                         ticket,
-                        connection.upgrade(),
+                        connection.protocolUpgrade(),
                         connection.codec().subprotocol(),
                         connection.endpoint().servesOwnClients() ? mode : Mode.LEGACY,
                         subscription == null ? ShardGroupConnector.Target.COMMANDS : subscription.target(),
-                        subscription != null || connection.pipeline().login() == null);
-        LeaderRouter.openWithTimeout(opening, opened -> connected(opened, leader), WebSocket::close, () -> {
+                        subscription != null || connection.pipeline().lastLoginCommand() == null);
+        LeaderRouter.openWithTimeout(opening, opened -> onConnected(opened, leader), WebSocket::close, () -> {
             // Revoke the ticket, because the handshake could still arrive late and open a subscription that nobody
             // reads.
             ticket.revoke();
@@ -134,7 +134,7 @@ final class ForwardingLinkClient {
         forwarder.onLinkUnreachable(this, httpStatus);
     }
 
-    private void connected(WebSocket opened, Server leader) {
+    private void onConnected(WebSocket opened, Server leader) {
         if (closed) {
             var _ = opened.close();
             return;
@@ -169,8 +169,8 @@ final class ForwardingLinkClient {
      * Replays the client's latest login on the link, so that its subscriptions survive the expiry of an earlier token.
      */
     @SuppressWarnings("ReferenceEquality") // Each login has its own array.
-    void renewLogin() {
-        byte[] latest = connection.pipeline().login();
+    void replayLoginIfChanged() {
+        byte[] latest = connection.pipeline().lastLoginCommand();
         if (isOpen() && latest != null && latest != replayedLogin) {
             replayedLogin = latest;
             send(ForwardedRequestHeader.LOGIN, latest);
@@ -208,42 +208,42 @@ final class ForwardingLinkClient {
                 onReplyHeader(frame.textData());
             } else if (isUnfragmentedReply(frame)
                     && forwarder.dropReplyIfOverBudget(
-                            replyNumber, frame.binaryData().length())) {
-                replyNumber = NO_REPLY;
+                            nextReplyRequestNumber, frame.binaryData().length())) {
+                nextReplyRequestNumber = NO_REPLY;
             } else if (frame.isBinary() || frame.isContinuation()) {
                 if (frame.isContinuation() || beginMessage()) {
-                    deliver(frame);
+                    relayFrameToClient(frame);
                 }
-                if (frame.isFinal() && replyNumber != NO_REPLY && !closed) {
-                    forwarder.onReplyComplete(replyNumber);
-                    replyNumber = NO_REPLY;
+                if (frame.isFinal() && nextReplyRequestNumber != NO_REPLY && !closed) {
+                    forwarder.onReplyComplete(nextReplyRequestNumber);
+                    nextReplyRequestNumber = NO_REPLY;
                 }
             }
         } catch (RuntimeException e) {
-            connection.failed(e);
+            connection.closeOnUnexpectedError(e);
         }
         connection.scheduleIteration();
         WebSocket webSocket = socket;
-        if (webSocket != null && !closed && !paused && mustPause()) {
+        if (webSocket != null && !closed && !paused && mustPauseReading()) {
             paused = true;
             webSocket.pause();
         }
     }
 
     private boolean isUnfragmentedReply(WebSocketFrame frame) {
-        return frame.isBinary() && frame.isFinal() && replyNumber != NO_REPLY;
+        return frame.isBinary() && frame.isFinal() && nextReplyRequestNumber != NO_REPLY;
     }
 
     private void onReplyHeader(String text) {
         long number = ReplyHeader.number(text);
         switch (ReplyHeader.of(text)) {
-            case ANSWER -> replyNumber = number;
+            case ANSWER -> nextReplyRequestNumber = number;
             case RETURNED -> forwarder.onReturned(this, number, Integer.parseInt(ReplyHeader.argument(text)));
-            case OVERLOADED -> forwarder.fail(number, ErrorCode.OVERLOADED);
+            case OVERLOADED -> forwarder.failRequest(number, ErrorCode.OVERLOADED);
             case ENDED -> forwarder.subscriptions().ended(number);
             case DONE -> forwarder.onReplyComplete(number);
             case CANCELLED -> forwarder.onCancelled(number);
-            case LOST -> forwarder.fail(number, ErrorCode.LEADER_LOST);
+            case LOST -> forwarder.failRequest(number, ErrorCode.LEADER_LOST);
             case INTERRUPTED -> forwarder.subscriptions().interrupt(number);
             case PROGRESS -> pendingProgressHeader = text;
             case FIELDS -> forwarder.subscriptions().setFields(number, ReplyHeader.argument(text));
@@ -260,8 +260,9 @@ final class ForwardingLinkClient {
         unconfirmedPathSubscription = null;
         // The first message confirms the path subscription, if there is one. Otherwise, a message without a reply
         // header is an event, which is always delivered.
-        boolean shouldDeliver =
-                opened != null ? opened.confirm() : replyNumber == NO_REPLY || forwarder.onReplyStart(replyNumber);
+        boolean shouldDeliver = opened != null
+                ? opened.confirm()
+                : nextReplyRequestNumber == NO_REPLY || forwarder.onReplyStart(nextReplyRequestNumber);
         if (pendingProgressHeader != null) {
             forwarder
                     .subscriptions()
@@ -274,7 +275,7 @@ final class ForwardingLinkClient {
         return shouldDeliver;
     }
 
-    private void deliver(WebSocketFrame frame) {
+    private void relayFrameToClient(WebSocketFrame frame) {
         byte[] content = frame.binaryData().getBytes();
         if (frame.isBinary()) {
             // A message starts here. Its fragments stay binary if the client uses the binary subprotocol or is itself a
@@ -287,13 +288,13 @@ final class ForwardingLinkClient {
         ForwardedReplyFragments largeReply = fragments;
         if (largeReply == null) {
             connection.output().writeForwarded(content);
-            if (replyNumber != NO_REPLY && content.length > WebSocketBufferAccounting.EXEMPT_BYTES) {
+            if (nextReplyRequestNumber != NO_REPLY && content.length > WebSocketBufferAccounting.EXEMPT_BYTES) {
                 connection.accountLargeReply();
             }
         } else {
             largeReply.add(content, frame.isFinal());
             if (frame.isBinary()) {
-                connection.output().writeForwarded(largeReply);
+                connection.output().queueForwardedFragments(largeReply);
             }
         }
     }
@@ -302,7 +303,7 @@ final class ForwardingLinkClient {
      * Returns whether to stop reading because the client is slow. During a fragmented reply only its own frames count,
      * because the output behind it cannot drain before it ends.
      */
-    private boolean mustPause() {
+    private boolean mustPauseReading() {
         ForwardedReplyFragments largeReply = fragments;
         if (largeReply != null && (largeReply.hasFrames() || !largeReply.isComplete())) {
             return largeReply.hasFrames();
@@ -311,9 +312,9 @@ final class ForwardingLinkClient {
     }
 
     /** Resumes reading if the client has consumed enough output. */
-    void resume() {
+    void resumeReadingIfCapacity() {
         WebSocket webSocket = socket;
-        if (paused && webSocket != null && !closed && !mustPause()) {
+        if (paused && webSocket != null && !closed && !mustPauseReading()) {
             paused = false;
             // Resume in a separate task, because buffered frames can be delivered synchronously.
             connection.executor().execute(() -> {
@@ -338,7 +339,7 @@ final class ForwardingLinkClient {
 
     void close() {
         // Fence the requests, subscriptions and transactions that the other node may still have.
-        if (!closed && forwarder.isUsed(this)) {
+        if (!closed && forwarder.mayHaveClientStateOn(this)) {
             ticket.revoke();
         }
         if (socket != null && !closed) {

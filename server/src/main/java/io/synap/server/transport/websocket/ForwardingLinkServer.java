@@ -76,7 +76,7 @@ final class ForwardingLinkServer {
             headers.add(ForwardedRequestHeader.parse(text));
         } else if (hooks != null) {
             connection
-                    .upgrade()
+                    .protocolUpgrade()
                     .resumeHookSession(hooks, new String(text, 1, text.length - 1, StandardCharsets.US_ASCII));
         }
     }
@@ -215,7 +215,7 @@ final class ForwardingLinkServer {
     private void send(byte[] header) {
         if (!connection.isClosing()) {
             connection.output().writeRaw(/* isBinary= */ false, header);
-            connection.flush(0);
+            connection.flushWhenSynced(0);
         }
     }
 }

@@ -117,7 +117,7 @@ final class RemoteSubscriptions {
         String name = call.subscriptionName();
         if (name != null) {
             Placeholder placeholder = new Placeholder(name, shard, call);
-            placeholders.put(call.number(), placeholder);
+            placeholders.put(call.requestNumber(), placeholder);
             connection.subscriptionRegistry().reserve(name, call.commandName(), placeholder);
         }
     }
@@ -135,7 +135,7 @@ final class RemoteSubscriptions {
      * it can be resumed.
      */
     void opened(ForwardedRequest request) {
-        Placeholder opened = placeholders.get(request.call.number());
+        Placeholder opened = placeholders.get(request.call.requestNumber());
         if (opened != null) {
             opened.link = request.link;
             opened.subscribeCall = opened.progress == null ? null : request.call;
@@ -155,8 +155,9 @@ final class RemoteSubscriptions {
      * @param messageFollows whether a message is relayed to the client next
      */
     void progress(long number, SubscriptionProgress progress, boolean messageFollows) {
-        ConnectionFailover failover = connection.pipeline().failover();
-        ForwardedPathSubscription path = number == ForwardedPathSubscription.NUMBER ? failover.forwardedPath() : null;
+        ConnectionFailover failover = connection.pipeline().getOrCreateFailover();
+        ForwardedPathSubscription path =
+                number == ForwardedPathSubscription.NUMBER ? failover.forwardedPathSubscription() : null;
         if (path != null && path.advance(progress) && !messageFollows) {
             // The subscription of the handshake's URL has resumed at another position than requested, because the next
             // leader no longer has the events after its cursor.
@@ -184,7 +185,7 @@ final class RemoteSubscriptions {
     void interrupt(long number) {
         Placeholder ended = placeholders.remove(number);
         if (ended != null) {
-            connection.pipeline().failover().interrupt(ended.name, ended.header);
+            connection.pipeline().getOrCreateFailover().endSubscriptionWithLeaderLost(ended.name, ended.header);
         }
     }
 
@@ -197,7 +198,10 @@ final class RemoteSubscriptions {
             if (placeholder.subscribeCall == null || placeholder.progress == null) {
                 interrupt(number);
             } else {
-                connection.pipeline().failover().resubscribe(placeholder.subscribeCall, placeholder.progress);
+                connection
+                        .pipeline()
+                        .getOrCreateFailover()
+                        .resubscribe(placeholder.subscribeCall, placeholder.progress);
             }
         });
     }

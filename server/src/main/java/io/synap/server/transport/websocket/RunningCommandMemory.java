@@ -45,8 +45,8 @@ final class RunningCommandMemory {
         if (!connection.isClosing()) {
             return;
         }
-        boolean waits = pendingStages > 0 || connection.pipeline().isHeld();
-        if (!connection.endpoint().retain(this, waits)) {
+        boolean waits = pendingStages > 0 || connection.pipeline().awaitsLogCapacityOrHook();
+        if (!connection.endpoint().retainWhileWaiting(this, waits)) {
             reservations.values().forEach(WebSocketHeapReservation::release);
         }
     }

@@ -42,8 +42,8 @@ final class ShardGroupForwarder {
     /** The key in {@link #links} of the link to this group's leader. It is a marker, not the group's actual number. */
     private static final int OWN_GROUP = ShardGroupTopology.OWN;
 
-    private static final int UNAUTHORIZED = 401;
-    private static final int SERVER_ERROR = 500;
+    private static final int HTTP_UNAUTHORIZED = 401;
+    private static final int HTTP_SERVER_ERROR = 500;
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final long LEADER_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_POLL_MILLIS);
 
@@ -114,14 +114,14 @@ final class ShardGroupForwarder {
         return links.containsKey(OWN_GROUP);
     }
 
-    boolean isBlocked() {
+    boolean hasBarrierRequest() {
         return barrierRequest != null;
     }
 
     /**
      * Returns the shards that a request must not access locally, because earlier requests for them are still pending.
      */
-    long shardsBefore(long number) {
+    long pendingShardMaskBefore(long number) {
         long shards = 0;
         for (ForwardedRequest pending : requests.headMap(number).values()) {
             shards |= pending.shards;
@@ -135,11 +135,11 @@ final class ShardGroupForwarder {
      * @param shard the shard that determines the destination, or {@link ShardGroupTopology#LEADER}
      * @param shards the bit mask of all shards that the request uses
      */
-    void add(WebSocketCommandCall call, int shard, long shards) {
+    void enqueue(WebSocketCommandCall call, int shard, long shards) {
         String targetSubscription = subscriptions.takeReferencedName();
         ForwardedRequest request =
                 new ForwardedRequest(call, shard, targetSubscription == null ? shards : 0, targetSubscription);
-        requests.put(call.number(), request);
+        requests.put(call.requestNumber(), request);
         if (call.awaitsEarlierRequests() || (targetSubscription != null && !call.isFlowControl())) {
             barrierRequest = request;
         }
@@ -153,16 +153,16 @@ final class ShardGroupForwarder {
      *
      * @throws LeaderRequiredException if the request is in flight, so that the cancel is forwarded to the same node
      */
-    boolean cancel(WebSocketCommandCall target, WebSocketCommandCall cancel) {
-        ForwardedRequest request = requests.get(target.number());
+    boolean tryCancelQueued(WebSocketCommandCall target, WebSocketCommandCall cancel) {
+        ForwardedRequest request = requests.get(target.requestNumber());
         if (request != null && request.link != null) {
-            cancel.cancelTarget = target.number();
+            cancel.cancelTargetNumber = target.requestNumber();
             throw new LeaderRequiredException();
         }
         if (request == null || target.isRetry()) {
             return false;
         }
-        fail(target.number(), ErrorCode.CANCELLED);
+        failRequest(target.requestNumber(), ErrorCode.CANCELLED);
         return true;
     }
 
@@ -170,12 +170,12 @@ final class ShardGroupForwarder {
     void processRequests() {
         updateLinks();
         for (ForwardingLinkClient link : links.values()) {
-            link.renewLogin();
-            link.busyShards = 0;
+            link.replayLoginIfChanged();
+            link.inFlightShardMask = 0;
         }
         for (ForwardedRequest pending : requests.values()) {
             if (pending.link != null) {
-                pending.link.busyShards |= pending.shards;
+                pending.link.inFlightShardMask |= pending.shards;
             }
         }
         long now = System.nanoTime();
@@ -185,7 +185,7 @@ final class ShardGroupForwarder {
                 routeQueuedRequest(pending, predecessors, now);
             }
             // A request that was executed locally may have been queued again.
-            ForwardedRequest stillPending = requests.get(pending.call.number());
+            ForwardedRequest stillPending = requests.get(pending.call.requestNumber());
             if (stillPending != null) {
                 addPredecessor(stillPending, predecessors);
             }
@@ -204,13 +204,15 @@ final class ShardGroupForwarder {
                 onLinkLost(link, CloseCode.GOING_AWAY, "");
             }
         }
-        if (failover().forwardedPath() != null && !connection.isClosing() && getOrOpenLink(OWN_GROUP) == null) {
+        if (failover().forwardedPathSubscription() != null
+                && !connection.isClosing()
+                && getOrOpenLink(OWN_GROUP) == null) {
             scheduleRetry();
         }
     }
 
     private ConnectionFailover failover() {
-        return connection.pipeline().failover();
+        return connection.pipeline().getOrCreateFailover();
     }
 
     /**
@@ -235,19 +237,19 @@ final class ShardGroupForwarder {
             request.shard = ShardGroupTopology.LEADER;
             request.shards = 0;
         }
-        boolean clientDisconnected =
-                connection.isClosed() || connection.closingHandshake().isLingering();
+        boolean clientDisconnected = connection.isClosedByClientOrDisconnected()
+                || connection.closingHandshake().isLingering();
         if (clientDisconnected && (request.call.mayWait() || request.call.subscriptionName() != null)) {
             // The client has disconnected, so nobody would receive the deliveries.
-            subscriptions.ended(request.call.number());
-            remove(request.call.number()).call.abandon();
-        } else if (request.call.cancelTarget != 0) {
+            subscriptions.ended(request.call.requestNumber());
+            removeAndDiscardReadFence(request.call.requestNumber()).call.abandon();
+        } else if (request.call.cancelTargetNumber != 0) {
             routeCancel(request, now);
         } else if (request.call.awaitsEarlierRequests()) {
             // This is a local command that was queued only to keep its order. It runs once the earlier requests that it
             // must not overtake are done.
             if (connection.endpoint().isFollower() ? !predecessors.anySequential : !predecessors.anyForLeader) {
-                executeLocally(request);
+                tryExecuteLocally(request);
             }
         } else if (now - request.deadlineNanos > 0) {
             failAtDeadline(request);
@@ -260,9 +262,9 @@ final class ShardGroupForwarder {
     }
 
     private void routeCancel(ForwardedRequest cancel, long now) {
-        ForwardedRequest target = requests.get(cancel.call.cancelTarget);
+        ForwardedRequest target = requests.get(cancel.call.cancelTargetNumber);
         if (target == null || target.link == null) {
-            executeLocally(cancel);
+            tryExecuteLocally(cancel);
         } else {
             trySend(cancel, target.link, now);
         }
@@ -280,7 +282,7 @@ final class ShardGroupForwarder {
                 trySend(request, link, now);
             }
         } else if (!predecessors.anyForLeader) {
-            executeLocally(request);
+            tryExecuteLocally(request);
         }
     }
 
@@ -288,7 +290,7 @@ final class ShardGroupForwarder {
         if (request.targetSubscription != null) {
             if (!(connection.subscriptionRegistry().peek(request.targetSubscription)
                     instanceof RemoteSubscriptions.Placeholder placeholder)) {
-                executeLocally(request);
+                tryExecuteLocally(request);
             } else if (placeholder.link != null && placeholder.link.isOpen()) {
                 trySend(request, placeholder.link, now);
             }
@@ -297,17 +299,17 @@ final class ShardGroupForwarder {
         // Group 0 means that no group is known to serve the shard, so the request stays queued.
         int group = topology.servingGroup(request.shard);
         if (group == topology.ownGroup()) {
-            executeLocally(request);
+            tryExecuteLocally(request);
         } else if (group != 0) {
             ForwardingLinkClient link = getOrOpenLink(group);
             if (link != null && link.isOpen()) {
                 leaderlessGroups.remove(group);
                 trySend(request, link, now);
             } else if (link == null && leaderlessGroups.contains(group)) {
-                fail(request.call.number(), ErrorCode.NO_LEADER);
+                failRequest(request.call.requestNumber(), ErrorCode.NO_LEADER);
             } else {
                 // Report that the known leader of this group may be outdated.
-                topology.suspect(group);
+                topology.reportPossiblyStale(group);
             }
         }
     }
@@ -319,7 +321,7 @@ final class ShardGroupForwarder {
         if (leader != null && leader.ports().http() != 0) {
             link = new ForwardingLinkClient(connection, this);
             links.put(group, link);
-            link.connect(leader, group == OWN_GROUP ? failover().forwardedPath() : null);
+            link.connect(leader, group == OWN_GROUP ? failover().forwardedPathSubscription() : null);
         }
         return link;
     }
@@ -335,7 +337,7 @@ final class ShardGroupForwarder {
     /** Whether requests for these shards are in flight on another link than this one. */
     private boolean areInFlightElsewhere(long shards, @Nullable ForwardingLinkClient except) {
         for (ForwardingLinkClient link : links.values()) {
-            if (link != except && (link.busyShards & shards) != 0) {
+            if (link != except && (link.inFlightShardMask & shards) != 0) {
                 return true;
             }
         }
@@ -345,36 +347,36 @@ final class ShardGroupForwarder {
     private void trySend(ForwardedRequest request, ForwardingLinkClient link, long now) {
         // After returning a request, the other node "closes" its shards and returns all later requests for them. They
         // may be reopened only when none of those is in flight any more.
-        long reopened = link.closedShards & request.shards;
-        if (areInFlightElsewhere(request.shards, link) || (link.busyShards & reopened) != 0) {
+        long reopened = link.closedShardMask & request.shards;
+        if (areInFlightElsewhere(request.shards, link) || (link.inFlightShardMask & reopened) != 0) {
             return;
         }
-        link.closedShards &= ~reopened;
-        link.busyShards |= request.shards;
+        link.closedShardMask &= ~reopened;
+        link.inFlightShardMask |= request.shards;
         request.link = link;
         request.sentNanos = now;
-        connection.endpoint().count(MemberLinks.Event.FORWARDED);
+        connection.endpoint().recordLinkEvent(MemberLinks.Event.FORWARDED);
         link.send(
                 request.call.newForwardingHeader(request.shards, reopened, request.isForLeader()),
-                request.call.encoded());
+                request.call.encodeAsSingleMessage());
     }
 
     /**
      * Executes a queued request on this node. It stays queued while its shards have requests in flight, or while an
      * earlier command waits for log space or a webhook.
      */
-    private void executeLocally(ForwardedRequest request) {
+    private void tryExecuteLocally(ForwardedRequest request) {
         if (!areInFlightElsewhere(request.shards, null)
-                && !connection.pipeline().isHeld()) {
-            subscriptions.ended(request.call.number());
+                && !connection.pipeline().awaitsLogCapacityOrHook()) {
+            subscriptions.ended(request.call.requestNumber());
             request.saveRemainingTimeout();
-            connection.pipeline().retryLocally(remove(request.call.number()).call);
+            connection.pipeline().retryLocally(removeAndDiscardReadFence(request.call.requestNumber()).call);
         }
     }
 
     private void failAtDeadline(ForwardedRequest request) {
         if (request.isForLeader()) {
-            failover().closeWithoutLeader();
+            failover().closeWithNoLeaderError();
             return;
         }
         int group = groupOf(request);
@@ -383,7 +385,7 @@ final class ShardGroupForwarder {
         if (isGroupUnreachable) {
             leaderlessGroups.add(group);
         }
-        fail(request.call.number(), isGroupUnreachable ? ErrorCode.NO_LEADER : ErrorCode.SHARD_MOVING);
+        failRequest(request.call.requestNumber(), isGroupUnreachable ? ErrorCode.NO_LEADER : ErrorCode.SHARD_MOVING);
     }
 
     private void scheduleRetry() {
@@ -401,10 +403,10 @@ final class ShardGroupForwarder {
      * Removes a pending request. Also discards the cached read fence (ReadIndex), so that later reads see the request's
      * effect.
      */
-    private ForwardedRequest remove(long number) {
+    private ForwardedRequest removeAndDiscardReadFence(long number) {
         ForwardedRequest request = Objects.requireNonNull(requests.remove(number));
         lastUsedNanos = System.nanoTime();
-        failover().discardFence();
+        failover().discardReadFence();
         if (request == barrierRequest) {
             barrierRequest = null;
         }
@@ -416,16 +418,16 @@ final class ShardGroupForwarder {
     /** Called before the reply to a request is delivered. Returns whether to pass it to the client. */
     boolean onReplyStart(long number) {
         WebSocketCommandCall call = Objects.requireNonNull(requests.get(number)).call;
-        call.announceReply(subscriptions.has(number));
+        call.beforeReply(subscriptions.has(number));
         return !call.isResubscription();
     }
 
     /** Replaces a reply with an error if this node has no memory for it, and returns whether it did. */
     boolean dropReplyIfOverBudget(long number, int bytes) {
         ForwardedRequest request = Objects.requireNonNull(requests.get(number));
-        boolean drops = !subscriptions.has(number) && request.call.exceedsBudget(bytes);
+        boolean drops = !subscriptions.has(number) && request.call.mustDropForReplyBudget(bytes);
         if (drops) {
-            remove(number).call.refuseForMemory();
+            removeAndDiscardReadFence(number).call.refuseForMemory();
         }
         return drops;
     }
@@ -435,7 +437,7 @@ final class ShardGroupForwarder {
      * it without a second reply.
      */
     void onReplyComplete(long number) {
-        ForwardedRequest request = remove(number);
+        ForwardedRequest request = removeAndDiscardReadFence(number);
         subscriptions.opened(request);
         request.call.abandon();
     }
@@ -445,17 +447,17 @@ final class ShardGroupForwarder {
      * before that, this node replies with the same result.
      */
     void onCancelled(long number) {
-        fail(number, ErrorCode.CANCELLED);
+        failRequest(number, ErrorCode.CANCELLED);
         requests.tailMap(number).values().stream()
-                .filter(pending -> pending.call.cancelTarget == number)
+                .filter(pending -> pending.call.cancelTargetNumber == number)
                 .findFirst()
-                .ifPresent(cancel -> cancel.call.hasCancelled = true);
+                .ifPresent(cancel -> cancel.call.isTargetCancelled = true);
     }
 
     /** Queues a request again that the other node has returned unexecuted. */
     void onReturned(ForwardingLinkClient link, long number, int shard) {
         ForwardedRequest request = Objects.requireNonNull(requests.get(number));
-        link.closedShards |= request.shards;
+        link.closedShardMask |= request.shards;
         if (shard != ShardGroupTopology.LEADER) {
             request.shard = shard;
             request.shards |= 1L << shard;
@@ -465,10 +467,10 @@ final class ShardGroupForwarder {
     }
 
     /** Fails a pending request with an error reply. */
-    void fail(long number, ErrorCode code) {
+    void failRequest(long number, ErrorCode code) {
         if (!connection.isClosing()) {
             subscriptions.ended(number);
-            remove(number).call.refuse(code);
+            removeAndDiscardReadFence(number).call.refuse(code);
         }
     }
 
@@ -479,13 +481,13 @@ final class ShardGroupForwarder {
      */
     void onLinkUnreachable(ForwardingLinkClient link, int status) {
         boolean carriesUrlSubscription =
-                link == links.get(OWN_GROUP) && failover().forwardedPath() != null;
-        if (carriesUrlSubscription && status != 0 && status < SERVER_ERROR) {
+                link == links.get(OWN_GROUP) && failover().forwardedPathSubscription() != null;
+        if (carriesUrlSubscription && status != 0 && status < HTTP_SERVER_ERROR) {
             connection.close(CloseCode.ofStatus(status), "the leader has refused the subscription");
-        } else if (status == UNAUTHORIZED) {
+        } else if (status == HTTP_UNAUTHORIZED) {
             for (ForwardedRequest pending : List.copyOf(requests.values())) {
                 if (pending.link == null && pending.targetSubscription == null && links.get(groupOf(pending)) == link) {
-                    fail(pending.call.number(), ErrorCode.WRONG_CREDENTIALS);
+                    failRequest(pending.call.requestNumber(), ErrorCode.WRONG_CREDENTIALS);
                 }
             }
         }
@@ -494,7 +496,7 @@ final class ShardGroupForwarder {
     }
 
     /** Whether the other end of a link can have a request, a subscription or a transaction of this client. */
-    boolean isUsed(ForwardingLinkClient link) {
+    boolean mayHaveClientStateOn(ForwardingLinkClient link) {
         return hasRequestBefore(Long.MAX_VALUE, pending -> pending.link == link)
                 || subscriptions.isAnyOn(link)
                 || (link == links.get(OWN_GROUP) && failover().dependsOnLeader());
@@ -506,7 +508,7 @@ final class ShardGroupForwarder {
      */
     void onLinkLost(ForwardingLinkClient link, int code, String reason) {
         boolean isLeaderLink = link == links.get(OWN_GROUP);
-        boolean isUsed = isUsed(link);
+        boolean isUsed = mayHaveClientStateOn(link);
         links.values().remove(link);
         List<ForwardedRequest> inFlight = requests.values().stream()
                 .filter(pending -> pending.link == link)
@@ -519,21 +521,21 @@ final class ShardGroupForwarder {
         } else if (isUsed && (link.hasTruncatedReply() || !connection.endpoint().servesOwnClients())) {
             failover().closeWithLeaderLost();
         } else if (!isLeaderLink || failover().tryContinueAfterLeaderChange(link.isDraining() && inFlight.isEmpty())) {
-            retryInFlight(inFlight);
+            retryOrFailInFlight(inFlight);
             subscriptions.onLinkLost(link);
             connection.scheduleIteration();
         }
     }
 
-    private void retryInFlight(List<ForwardedRequest> inFlight) {
+    private void retryOrFailInFlight(List<ForwardedRequest> inFlight) {
         ForwardedRequest.findNonRetryable(inFlight)
-                .forEach(pending -> fail(pending.call.number(), ErrorCode.LEADER_LOST));
+                .forEach(pending -> failRequest(pending.call.requestNumber(), ErrorCode.LEADER_LOST));
         for (ForwardedRequest pending : inFlight) {
-            if (requests.containsKey(pending.call.number())) {
-                connection.endpoint().count(MemberLinks.Event.REPEATED);
+            if (requests.containsKey(pending.call.requestNumber())) {
+                connection.endpoint().recordLinkEvent(MemberLinks.Event.REPEATED);
                 pending.call.countFailoverRetry();
                 pending.scheduleRetry(0);
-                if (!subscriptions.has(pending.call.number())) {
+                if (!subscriptions.has(pending.call.requestNumber())) {
                     subscriptions.reserve(pending.call, pending.shard);
                 }
             }
@@ -543,7 +545,7 @@ final class ShardGroupForwarder {
     /**
      * Closes an idle link to this group's leader, so that a client with only local subscriptions holds no socket there.
      */
-    void sweep(long now) {
+    void closeIdleLeaderLink(long now) {
         ForwardingLinkClient link = links.get(OWN_GROUP);
         if (link != null
                 && requests.isEmpty()
@@ -556,8 +558,8 @@ final class ShardGroupForwarder {
     }
 
     /** Resumes reading from the links if the client has consumed enough output. */
-    void resume() {
-        links.values().forEach(ForwardingLinkClient::resume);
+    void resumeLinkReads() {
+        links.values().forEach(ForwardingLinkClient::resumeReadingIfCapacity);
     }
 
     /** Closes all links and abandons the pending requests, after the client has disconnected. */

@@ -26,12 +26,12 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     WebSocketCall(WebSocketConnection connection) {
         this.connection = connection;
-        this.out = connection.endpoint().output(connection.codec());
+        this.out = connection.endpoint().replyEncoder(connection.codec());
     }
 
     @Override
     public long clientId() {
-        return connection.upgrade().id();
+        return connection.protocolUpgrade().id();
     }
 
     @Override
@@ -41,12 +41,12 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     @Override
     public ConnectionAuthState authState() {
-        return connection.upgrade().authState();
+        return connection.protocolUpgrade().authState();
     }
 
     @Override
     public @Nullable HookSession hookSession() {
-        return connection.upgrade().hookSession();
+        return connection.protocolUpgrade().hookSession();
     }
 
     /** See {@link HookNamespaceAuthorizer#authorizeConnect}. */
@@ -96,19 +96,19 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     @Override
     protected void onDeferred() {
         out = out.copy();
-        connection.pipeline().deferred().add(this);
+        connection.pipeline().getOrCreateDeferredCalls().add(this);
     }
 
     @Override
     protected void onAwaitingData() {
         waitsLocally = true;
         authState().noteSubscriptionOrWait();
-        connection.pipeline().deferred().addAwaitingData(this);
+        connection.pipeline().getOrCreateDeferredCalls().addAwaitingData(this);
     }
 
     @Override
     protected void retainedBy(CompletionStage<?> stage) {
-        connection.pipeline().countMemoryUntil(this, stage);
+        connection.pipeline().keepReservationUntil(this, stage);
     }
 
     /** Returns whether the call was authorized on this node and waits for data here. */
@@ -128,12 +128,12 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     }
 
     @Override
-    protected void setAwaitingLogCapacity(boolean waiting) {
+    protected void setAwaitingCapacityOrShard(boolean waiting) {
         connection.pipeline().setAwaitingLogCapacity(this, waiting);
     }
 
     @Override
-    protected void setAwaitingHook(boolean waiting) {
+    protected void setAwaitingAsyncWork(boolean waiting) {
         connection.pipeline().setAwaitingHook(this, waiting);
     }
 
@@ -148,7 +148,7 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     }
 
     @Override
-    protected boolean isFromMember() {
+    protected boolean isForwardedByMember() {
         return connection.pipeline().linkServer() != null;
     }
 

@@ -52,16 +52,16 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     private final SubprotocolCodec.Request request;
     private final IdempotencySessionId session;
-    private final long number;
+    private final long requestNumber;
 
     /** The header with which another node has forwarded the request; null if it came directly from a client. */
     private final @Nullable ForwardedRequestHeader forwardingHeader;
 
     /** If this call is a cancel of a forwarded request, the number of that request; otherwise 0. */
-    long cancelTarget;
+    long cancelTargetNumber;
 
     /** If this call is a cancel, whether another node has already cancelled its target. */
-    boolean hasCancelled;
+    boolean isTargetCancelled;
 
     /** The remaining time to route this request to the node that executes it. All attempts share this timeout. */
     long routingNanosLeft = ForwardedRequest.ROUTING_TIMEOUT_NANOS;
@@ -76,7 +76,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     /**
      * The epoch of the transaction that the request belongs to, which tells whether a failover has aborted it. It is
-     * {@link ConnectionTransactions#NONE} outside a transaction, and negative before {@link #checkTransaction}.
+     * {@link ConnectionTransactions#NONE} outside a transaction, and negative before {@link #joinTransactionOrThrowIfAborted}.
      */
     private long transactionEpoch = -1;
 
@@ -106,18 +106,18 @@ final class WebSocketCommandCall extends WebSocketCall {
      * Creates the first attempt of a request.
      *
      * @param session the idempotency session that the connection named last
-     * @param number the position of the request on its connection, from 1
+     * @param requestNumber the position of the request on its connection, from 1
      */
     WebSocketCommandCall(
             WebSocketConnection connection,
             SubprotocolCodec.Request request,
             IdempotencySessionId session,
-            long number,
+            long requestNumber,
             @Nullable ForwardedRequestHeader forwardingHeader) {
         super(connection);
         this.request = request;
         this.session = session;
-        this.number = number;
+        this.requestNumber = requestNumber;
         this.forwardingHeader = forwardingHeader;
         if (forwardingHeader != null) {
             waitedMillis = forwardingHeader.waitedMillis();
@@ -130,15 +130,16 @@ final class WebSocketCommandCall extends WebSocketCall {
     }
 
     /** Counts the time since the arrival of the request towards its timeouts. */
-    WebSocketCommandCall arrivedAt(long arrivalNanos) {
+    WebSocketCommandCall withArrivalTime(long arrivalNanos) {
         queuedNanos = startNanos() - arrivalNanos;
         waitedMillis += TimeUnit.NANOSECONDS.toMillis(queuedNanos);
         return this;
     }
 
     /** A new attempt of the same request. */
-    WebSocketCommandCall nextAttempt() {
-        WebSocketCommandCall next = new WebSocketCommandCall(connection, request, session, number, forwardingHeader);
+    WebSocketCommandCall newAttempt() {
+        WebSocketCommandCall next =
+                new WebSocketCommandCall(connection, request, session, requestNumber, forwardingHeader);
         next.attempts = attempts + 1;
         next.routingNanosLeft = routingNanosLeft;
         next.waitedMillis = ageMillis();
@@ -147,13 +148,13 @@ final class WebSocketCommandCall extends WebSocketCall {
         next.transactionEpoch = transactionEpoch;
         next.resumePosition = resumePosition;
         next.resubscription = resubscription;
-        next.hasCancelled = hasCancelled;
+        next.isTargetCancelled = isTargetCancelled;
         return next;
     }
 
     /** A request that opens the same subscription again. Its reply is not for the client. */
-    WebSocketCommandCall resubscription(SubscriptionProgress from) {
-        WebSocketCommandCall next = nextAttempt();
+    WebSocketCommandCall newResubscription(SubscriptionProgress from) {
+        WebSocketCommandCall next = newAttempt();
         next.setCommand(Objects.requireNonNull(command()), executor().registry().counter(commandName()));
         next.attempts = 0;
         next.routingNanosLeft = ForwardedRequest.ROUTING_TIMEOUT_NANOS;
@@ -217,7 +218,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         String openedSubscription = Objects.requireNonNullElse(subscriptionName(), "");
         List<String> subscribedNames = toOwnLeader ? WebSocketRequestRouting.subscribedNames(this) : List.of();
         return new ForwardedRequestHeader(
-                number,
+                requestNumber,
                 shards,
                 reopened,
                 ageMillis(),
@@ -244,7 +245,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     protected RequestRoute route(CommandSpec command) {
         RequestRoute route = WebSocketRequestRouting.route(this, command);
         awaitsEarlierRequests = (route == RequestRoute.FENCED || (route == RequestRoute.LOCAL && !isFlowControl()))
-                && connection.pipeline().hasForwardedBefore(number, ForwardedRequest::isSequential);
+                && connection.pipeline().hasForwardedBefore(requestNumber, ForwardedRequest::isSequential);
         if (route == RequestRoute.FORWARDED && connection.pipeline().linkServer() == null) {
             // On a node that was just elected, these commands wait for the requests in flight on the former leader.
             awaitsEarlierRequests = command.has(CommandTrait.ON_MEMBER) || command.family() == CommandFamily.CONNECTION;
@@ -257,12 +258,12 @@ final class WebSocketCommandCall extends WebSocketCall {
     }
 
     @Override
-    protected CompletableFuture<Long> nextFence(MemberLinks links) {
-        return connection.pipeline().failover().fence(links);
+    protected CompletableFuture<Long> nextReadFence(MemberLinks links) {
+        return connection.pipeline().getOrCreateFailover().getOrRequestReadFence(links);
     }
 
-    long number() {
-        return number;
+    long requestNumber() {
+        return requestNumber;
     }
 
     /** The time since the first attempt. */
@@ -276,7 +277,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     public boolean cancel(String id) {
-        boolean cancelled = hasCancelled || connection.pipeline().cancel(id, this);
+        boolean cancelled = isTargetCancelled || connection.pipeline().cancel(id, this);
         // Starts this reply again, because the cancelled request's reply may have overwritten the shared output buffer.
         reset();
         connection.codec().begin(out(), request);
@@ -284,7 +285,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     }
 
     /** Returns the request encoded as a single message, without the other requests of its batch. */
-    byte[] encoded() {
+    byte[] encodeAsSingleMessage() {
         return request.toSingleMessage(session);
     }
 
@@ -292,11 +293,11 @@ final class WebSocketCommandCall extends WebSocketCall {
     protected void handle() {
         ShardAccessor access = executor().access();
         // Blocks local access to the shards of earlier forwarded requests, so that this command cannot overtake them.
-        access.fenceShards(connection.pipeline().shardsBefore(number));
+        access.setShardsTreatedAsMigrating(connection.pipeline().pendingShardMaskBefore(requestNumber));
         try {
             execute();
         } finally {
-            access.fenceShards(0);
+            access.setShardsTreatedAsMigrating(0);
         }
     }
 
@@ -316,7 +317,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         // Otherwise the sender gets the request back.
         if (link != null
                 && forwardingHeader != null
-                && cancelTarget == 0
+                && cancelTargetNumber == 0
                 && (!link.isFromOwnGroup()
                         || link.isDraining()
                         || connection.endpoint().isFollower())) {
@@ -327,7 +328,7 @@ final class WebSocketCommandCall extends WebSocketCall {
             return true;
         }
         if (forPathSubscription && link == null) {
-            connection.pipeline().failover().forwardPathSubscription();
+            connection.pipeline().getOrCreateFailover().forwardPathSubscription();
         }
         // The mask has this shard and the other shards that the command could not access here.
         connection
@@ -344,7 +345,7 @@ final class WebSocketCommandCall extends WebSocketCall {
      * verification holds it even after a disconnect.
      */
     private void checkLoginSize() {
-        if (encoded().length > Authenticator.CREDENTIAL_BYTES_MAX) {
+        if (encodeAsSingleMessage().length > Authenticator.CREDENTIAL_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "a login has at most " + Authenticator.CREDENTIAL_BYTES_MAX + " bytes");
         }
@@ -380,8 +381,8 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (forPathSubscription && pathSubscription == null) {
             throw new LeaderRequiredException();
         }
-        if (connection.endpoint().isMember()) {
-            checkTransaction(command);
+        if (connection.endpoint().isClusterMember()) {
+            joinTransactionOrThrowIfAborted(command);
         }
         connection.codec().begin(out(), request);
         if (pathCommand == null) {
@@ -398,13 +399,13 @@ final class WebSocketCommandCall extends WebSocketCall {
      * Associates the request with the connection's open transaction, if any, and throws if a leader change has aborted
      * it.
      */
-    private void checkTransaction(String name) {
+    private void joinTransactionOrThrowIfAborted(String name) {
         if (transactionEpoch < 0) {
             boolean tracks = connection.pipeline().failoverIfUsed() != null || name.startsWith("transaction.");
             CommandRegistry.Entry command = tracks ? executor().registry().find(name) : null;
             transactionEpoch = command == null
                     ? ConnectionTransactions.NONE
-                    : connection.pipeline().failover().transactions.track(command.spec(), payload);
+                    : connection.pipeline().getOrCreateFailover().transactions.track(command.spec(), payload);
         }
         if (isInAbortedTransaction()) {
             throw JsonObjectReader.invalid("the transaction was discarded: the leader has changed");
@@ -417,7 +418,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     boolean isInAbortedTransaction() {
         return isInTransaction()
-                && connection.pipeline().failover().transactions.isAborted(transactionEpoch);
+                && connection.pipeline().getOrCreateFailover().transactions.isAborted(transactionEpoch);
     }
 
     @Override
@@ -433,7 +434,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     }
 
     @Override
-    protected @Nullable String sentTraceparent() {
+    protected @Nullable String clientTraceparent() {
         return request.traceparent();
     }
 
@@ -481,8 +482,8 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     protected void send(long position) {
         boolean resumable = !hasFailed()
-                && connection.endpoint().isMember()
-                && ConnectionFailover.trackSubscription(this, resumePosition);
+                && connection.endpoint().isClusterMember()
+                && ConnectionFailover.prepareSubscriptionForFailover(this, resumePosition);
         recordCompletion(System.nanoTime() - startNanos());
         endSpan();
         SynapException failure = error;
@@ -490,17 +491,17 @@ final class WebSocketCommandCall extends WebSocketCall {
             connection.endpoint().metrics().refused(failure.code());
         }
         if (failure != null
-                && connection.endpoint().isMember()
-                && connection.pipeline().failover().handleFailoverError(this, failure.code())) {
+                && connection.endpoint().isClusterMember()
+                && connection.pipeline().getOrCreateFailover().handleFailoverError(this, failure.code())) {
             connection.pipeline().complete(this);
             return;
         }
         if (ConnectionCommandDescriptors.isLogin(commandName())
                 && !hasFailed()
-                && connection.endpoint().isMember()) {
+                && connection.endpoint().isClusterMember()) {
             // Saves the login, so that it can be replayed on forwarding links.
-            connection.pipeline().loggedIn(encoded());
-            connection.upgrade().renewToken(payload.textOrNull("token"));
+            connection.pipeline().saveLoginForReplay(encodeAsSingleMessage());
+            connection.protocolUpgrade().renewToken(payload.textOrNull("token"));
         }
         ForwardingLinkServer link = connection.pipeline().linkServer();
         if (isShortCommand || (link != null && isCancelled())) {
@@ -509,7 +510,7 @@ final class WebSocketCommandCall extends WebSocketCall {
                     .completeWithoutReply(this, failure == null || isCancelled() ? null : new PublishedError(failure));
             if (link != null && forwardingHeader != null) {
                 link.send(isCancelled() ? ReplyHeader.CANCELLED : ReplyHeader.DONE, forwardingHeader.number());
-                connection.flush(position);
+                connection.flushWhenSynced(position);
             }
             return;
         }
@@ -518,7 +519,7 @@ final class WebSocketCommandCall extends WebSocketCall {
             link.onLoginCompleted(failure == null ? null : failure.code());
             return;
         }
-        announceReply(!hasFailed());
+        beforeReply(!hasFailed());
         if (resubscription) {
             connection.pipeline().completeWithoutReply(this, null);
             startSubscription();
@@ -551,10 +552,13 @@ final class WebSocketCommandCall extends WebSocketCall {
      * Called before the reply, on whichever node the request was executed. Sends the reply header on a forwarding link,
      * and interrupts a subscription that could not be resumed.
      */
-    void announceReply(boolean subscribed) {
+    void beforeReply(boolean subscribed) {
         ForwardingLinkServer link = connection.pipeline().linkServer();
         if (resubscription && !subscribed) {
-            connection.pipeline().failover().interrupt(Objects.requireNonNull(subscriptionName()), forwardingHeader);
+            connection
+                    .pipeline()
+                    .getOrCreateFailover()
+                    .endSubscriptionWithLeaderLost(Objects.requireNonNull(subscriptionName()), forwardingHeader);
         } else if (link != null && forwardingHeader != null) {
             if (resubscription) {
                 link.onSubscriptionResumed(forwardingHeader);

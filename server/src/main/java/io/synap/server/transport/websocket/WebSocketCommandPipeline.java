@@ -35,7 +35,7 @@ final class WebSocketCommandPipeline {
     private static final int UNCOUNTED_BYTES_MAX = 1024;
 
     /** Larger messages are decoded on a worker thread, because that takes milliseconds. */
-    private static final int READ_INLINE_BYTES_MAX = 256 * 1024;
+    private static final int INLINE_DECODE_BYTES_MAX = 256 * 1024;
 
     private final WebSocketConnection connection;
     private final SubprotocolCodec codec;
@@ -62,7 +62,7 @@ final class WebSocketCommandPipeline {
     private @Nullable ShardGroupForwarder forwarder;
 
     /** The client's last login command, which is replayed on forwarding links; null if there was none. */
-    private byte @Nullable [] login;
+    private byte @Nullable [] lastLoginCommand;
 
     /** The time of the last read. The socket is not read while commands wait, so this is when they arrived. */
     private long arrivalNanos;
@@ -74,7 +74,7 @@ final class WebSocketCommandPipeline {
      * Whether a command waits for space in the write-ahead log. {@link #onOpeningCallStarted} sets it too, to hold back
      * commands in the same way.
      */
-    private boolean awaitingLogCapacity;
+    private boolean awaitingLogOrOpeningCall;
 
     private int callsAwaitingHook;
     private int runningCallCount;
@@ -101,8 +101,8 @@ final class WebSocketCommandPipeline {
      */
     boolean isBlocked() {
         return decodingOnWorker
-                || isHeld()
-                || (forwarder != null && forwarder.isBlocked())
+                || awaitsLogCapacityOrHook()
+                || (forwarder != null && forwarder.hasBarrierRequest())
                 || (linkServer != null && linkServer.isLoggingIn())
                 || runningCallCount - (deferredCalls == null ? 0 : deferredCalls.uncountedWaits())
                         >= connection.endpoint().settings().commandsMax();
@@ -110,24 +110,24 @@ final class WebSocketCommandPipeline {
 
     /** Blocks commands while the path subscription is being opened or the connect hook is being called. */
     void onOpeningCallStarted() {
-        awaitingLogCapacity = true;
+        awaitingLogOrOpeningCall = true;
         runningCallCount++;
     }
 
     void onOpeningCallDone(WebSocketCall call) {
-        awaitingLogCapacity = false;
+        awaitingLogOrOpeningCall = false;
         complete(call);
     }
 
     /** Executes the commands of a message. */
-    void read(boolean binary, byte[] content) {
+    void decodeAndExecute(boolean binary, byte[] content) {
         // On a forwarding link, text messages are headers and binary messages are requests.
         if (linkServer != null && !binary) {
             linkServer.onTextMessage(content);
             return;
         }
-        boolean large = content.length > READ_INLINE_BYTES_MAX;
-        long bytes = large ? 0 : countedBytes(content);
+        boolean large = content.length > INLINE_DECODE_BYTES_MAX;
+        long bytes = large ? 0 : bytesToReserve(content);
         if (large || !HEAP_BUDGET.tryReserveForParsing(bytes, 0)) {
             decodeOnWorker(content);
             return;
@@ -144,14 +144,14 @@ final class WebSocketCommandPipeline {
     }
 
     /** Returns the heap bytes to reserve for a message. */
-    private long countedBytes(byte[] content) {
+    private long bytesToReserve(byte[] content) {
         boolean isSmall = content.length <= UNCOUNTED_BYTES_MAX;
         return !isSmall
-                ? heapBytes(content)
-                : deferredCalls == null ? 0 : deferredCalls.countedBytes(heapBytes(content));
+                ? estimateHeapBytes(content)
+                : deferredCalls == null ? 0 : deferredCalls.countedBytes(estimateHeapBytes(content));
     }
 
-    private long heapBytes(byte[] content) {
+    private long estimateHeapBytes(byte[] content) {
         return codec.isBinary() ? ProtoFrameCodec.heapBytes(content) : JsonHeapEstimate.bytesOf(content);
     }
 
@@ -165,12 +165,12 @@ final class WebSocketCommandPipeline {
         connection
                 .endpoint()
                 .runOnWorker(
-                        () -> heapBytes(content),
-                        (bytes, _) -> awaitMemory(content, bytes == null ? content.length : bytes));
+                        () -> estimateHeapBytes(content),
+                        (bytes, _) -> reserveMemoryThenDecode(content, bytes == null ? content.length : bytes));
     }
 
     /** Reserves the rest of the memory that a message needs. Its length is reserved already. */
-    private void awaitMemory(byte[] content, long bytes) {
+    private void reserveMemoryThenDecode(byte[] content, long bytes) {
         int reservedBytes = content.length;
         if (bytes > HEAP_BUDGET.bytesMax()) {
             onDecoded(null, HEAP_BUDGET.tooLargeError(), reservedBytes);
@@ -203,7 +203,7 @@ final class WebSocketCommandPipeline {
         } else if (error instanceof SynapException synapException) {
             rejectUnreadable(synapException);
         } else {
-            connection.failed(error == null ? new IllegalStateException("nothing was read") : error);
+            connection.closeOnUnexpectedError(error == null ? new IllegalStateException("nothing was read") : error);
         }
         connection.scheduleIteration();
     }
@@ -213,7 +213,7 @@ final class WebSocketCommandPipeline {
             linkServer.rejectUnreadable();
             return;
         }
-        BufferedResultEncoder out = connection.endpoint().output(codec);
+        BufferedResultEncoder out = connection.endpoint().replyEncoder(codec);
         out.clear();
         codec.fail(out, null, error.code(), String.valueOf(error.getMessage()));
         connection.output().writeReply(out);
@@ -237,18 +237,18 @@ final class WebSocketCommandPipeline {
                 }
                 queue.add(new QueuedRequest(request, reservation));
             } else {
-                execute(request, reservation);
+                admitAndStart(request, reservation);
             }
         }
     }
 
-    private void execute(SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation reservation) {
+    private void admitAndStart(SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation reservation) {
         // On a forwarding link, admit() returns null if it has sent the request back unexecuted.
         ForwardedRequestHeader forwardingHeader = linkServer == null ? null : linkServer.admit();
         if (linkServer == null || forwardingHeader != null) {
-            run(
+            startCall(
                     new WebSocketCommandCall(connection, request, session, ++lastRequestNumber, forwardingHeader)
-                            .arrivedAt(arrivalNanos),
+                            .withArrivalTime(arrivalNanos),
                     reservation);
         } else if (reservation != null) {
             reservation.commandDone();
@@ -261,10 +261,10 @@ final class WebSocketCommandPipeline {
     void retryLocally(WebSocketCommandCall call) {
         WebSocketHeapReservation reservation = heapReservations == null ? null : heapReservations.remove(call);
         call.abandon();
-        run(call.nextAttempt(), reservation);
+        startCall(call.newAttempt(), reservation);
     }
 
-    private void run(WebSocketCommandCall call, @Nullable WebSocketHeapReservation reservation) {
+    private void startCall(WebSocketCommandCall call, @Nullable WebSocketHeapReservation reservation) {
         runningCallCount++;
         if (reservation != null) {
             if (heapReservations == null) {
@@ -273,7 +273,7 @@ final class WebSocketCommandPipeline {
             heapReservations.put(call, reservation);
         }
         CommandExecutor commands = connection.endpoint().commands();
-        commands.trace(call);
+        commands.startSpanIfTraced(call);
         commands.replyScheduler().run(call);
     }
 
@@ -286,7 +286,7 @@ final class WebSocketCommandPipeline {
                 queuedRequests = null;
                 return true;
             }
-            execute(next.request(), next.heapReservation());
+            admitAndStart(next.request(), next.heapReservation());
         }
         return queue == null;
     }
@@ -301,7 +301,7 @@ final class WebSocketCommandPipeline {
         return acceptsLeaderLost;
     }
 
-    ConnectionFailover failover() {
+    ConnectionFailover getOrCreateFailover() {
         if (failover == null) {
             failover = new ConnectionFailover(connection);
         }
@@ -315,28 +315,28 @@ final class WebSocketCommandPipeline {
     }
 
     boolean isPathForwarded() {
-        return failover != null && failover.forwardedPath() != null;
+        return failover != null && failover.forwardedPathSubscription() != null;
     }
 
     /** Records the arrival of input, and discards the cached read fence, which is too old for these requests. */
-    void inputArrived(long nowNanos) {
+    void onInputArrived(long nowNanos) {
         arrivalNanos = nowNanos;
         if (failover != null) {
-            failover.discardFence();
+            failover.discardReadFence();
         }
     }
 
     /** Called when this node stops being the leader. */
-    void leadershipEnded() {
+    void onLeadershipEnded() {
         if (linkServer != null) {
             linkServer.startDraining();
         } else if (failover != null) {
-            failover.leadershipEnded();
+            failover.onLeadershipEnded();
         }
     }
 
     /** Lets the requests that wait for a leader continue. */
-    void leaderChanged() {
+    void onLeaderChanged() {
         if (forwarder != null) {
             connection.scheduleIteration();
         }
@@ -344,12 +344,12 @@ final class WebSocketCommandPipeline {
 
     void sweep(long now) {
         if (forwarder != null) {
-            forwarder.resume();
-            forwarder.sweep(now);
+            forwarder.resumeLinkReads();
+            forwarder.closeIdleLeaderLink(now);
         }
     }
 
-    ShardGroupForwarder forwarder() {
+    ShardGroupForwarder getOrCreateForwarder() {
         if (forwarder == null) {
             forwarder = new ShardGroupForwarder(connection);
         }
@@ -391,11 +391,11 @@ final class WebSocketCommandPipeline {
      * @param shards the bit mask of all shards that the request uses
      */
     void forward(WebSocketCommandCall call, int shard, long shards) {
-        forwarder().add(call, shard, shards);
+        getOrCreateForwarder().enqueue(call, shard, shards);
         if (call.mayWait()) {
-            deferred().addAwaitingData(call);
+            getOrCreateDeferredCalls().addAwaitingData(call);
         } else if (call.changesAccounts()) {
-            deferred().add(call);
+            getOrCreateDeferredCalls().add(call);
         }
     }
 
@@ -404,8 +404,10 @@ final class WebSocketCommandPipeline {
      * was cancelled.
      */
     boolean cancel(String id, WebSocketCommandCall cancel) {
-        WebSocketCommandCall target = deferredCalls == null ? null : deferredCalls.findWaiting(id, cancel.number());
-        return target != null && (target.cancelWait() || (forwarder != null && forwarder.cancel(target, cancel)));
+        WebSocketCommandCall target =
+                deferredCalls == null ? null : deferredCalls.findWaiting(id, cancel.requestNumber());
+        return target != null
+                && (target.cancelWait() || (forwarder != null && forwarder.tryCancelQueued(target, cancel)));
     }
 
     /** Sends or executes the forwarder's queued requests, as far as their order allows. */
@@ -418,7 +420,7 @@ final class WebSocketCommandPipeline {
     /** Resumes reading from the forwarding links if the client has consumed enough output. */
     void resumeLinks() {
         if (forwarder != null) {
-            forwarder.resume();
+            forwarder.resumeLinkReads();
         }
     }
 
@@ -426,26 +428,26 @@ final class WebSocketCommandPipeline {
      * Returns the bit mask of the shards that this request must not access locally, because earlier forwarded requests
      * for them are pending.
      */
-    long shardsBefore(long number) {
-        return forwarder == null || connection.endpoint().isFollower() ? 0 : forwarder.shardsBefore(number);
+    long pendingShardMaskBefore(long number) {
+        return forwarder == null || connection.endpoint().isFollower() ? 0 : forwarder.pendingShardMaskBefore(number);
     }
 
-    byte @Nullable [] login() {
-        return login;
+    byte @Nullable [] lastLoginCommand() {
+        return lastLoginCommand;
     }
 
     /** Saves a login command, and schedules its replay on the open forwarding links. */
-    void loggedIn(byte[] command) {
-        login = command;
+    void saveLoginForReplay(byte[] command) {
+        lastLoginCommand = command;
         connection.scheduleIteration();
     }
 
     /** Whether a command waits for log capacity or for a hook, and no other may overtake it. */
-    boolean isHeld() {
-        return awaitingLogCapacity || callsAwaitingHook > 0;
+    boolean awaitsLogCapacityOrHook() {
+        return awaitingLogOrOpeningCall || callsAwaitingHook > 0;
     }
 
-    DeferredCalls deferred() {
+    DeferredCalls getOrCreateDeferredCalls() {
         if (deferredCalls == null) {
             deferredCalls = new DeferredCalls();
         }
@@ -485,20 +487,20 @@ final class WebSocketCommandPipeline {
     }
 
     void setAwaitingLogCapacity(WebSocketCall call, boolean waits) {
-        awaitingLogCapacity = waits;
-        holdChanged(call, waits);
+        awaitingLogOrOpeningCall = waits;
+        onWaitStateChanged(call, waits);
     }
 
     void setAwaitingHook(WebSocketCall call, boolean waits) {
         callsAwaitingHook += waits ? 1 : -1;
-        holdChanged(call, waits);
+        onWaitStateChanged(call, waits);
     }
 
-    private void holdChanged(WebSocketCall call, boolean waits) {
+    private void onWaitStateChanged(WebSocketCall call, boolean waits) {
         if (waits) {
-            deferred().add(call);
+            getOrCreateDeferredCalls().add(call);
         } else {
-            releaseMemory();
+            releaseUnusedReservations();
             connection.scheduleIteration();
         }
     }
@@ -523,9 +525,9 @@ final class WebSocketCommandPipeline {
                 connection.accountLargeReply();
             }
         } else {
-            connection.output().writeLargeReply(chunkedReply);
+            connection.output().queueLargeReply(chunkedReply);
         }
-        connection.flush(syncPosition);
+        connection.flushWhenSynced(syncPosition);
     }
 
     /** Completes a command that has no reply. An error is sent as an event. */
@@ -552,20 +554,20 @@ final class WebSocketCommandPipeline {
             }
             queuedRequests = null;
         }
-        releaseMemory();
+        releaseUnusedReservations();
         if (deferredCalls != null) {
             deferredCalls.clientDisconnected();
         }
     }
 
     /** Keeps a call's heap reservation until the stage completes. */
-    void countMemoryUntil(WebSocketCall call, CompletionStage<?> stage) {
+    void keepReservationUntil(WebSocketCall call, CompletionStage<?> stage) {
         if (heapReservations != null) {
             heapReservations.reserveUntil(call, stage);
         }
     }
 
-    private void releaseMemory() {
+    private void releaseUnusedReservations() {
         if (heapReservations != null) {
             heapReservations.releaseIfUnused();
         }

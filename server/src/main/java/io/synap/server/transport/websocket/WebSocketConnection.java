@@ -91,7 +91,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         this.reader = new WebSocketFrameReader(
                 endpoint.settings().messageBytesMax() + (isForwardingLink ? SESSION_BYTES_MAX : 0), compression);
         this.input = new WebSocketInputQueue(this, reader);
-        this.upgrade = exchange.upgrade();
+        this.upgrade = exchange.createProtocolUpgrade();
         this.context = ProtocolUpgrade.prepare(exchange, this);
         this.output =
                 new WebSocketOutput(endpoint, context, codec, compression, isForwardingLink, this::scheduleIteration);
@@ -104,7 +104,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     }
 
     /** Answers the handshake, and opens the path's subscription if it has one. */
-    void open(byte[] response, @Nullable SubscriptionRoute route, FieldSchema query, HttpServerExchange exchange) {
+    void completeHandshake(
+            byte[] response, @Nullable SubscriptionRoute route, FieldSchema query, HttpServerExchange exchange) {
         HookClient hookClient = endpoint.commands().hookClient();
         if (hookClient != null) {
             upgrade.startHookSession(hookClient, exchange);
@@ -130,7 +131,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         return endpoint;
     }
 
-    ProtocolUpgrade upgrade() {
+    ProtocolUpgrade protocolUpgrade() {
         return upgrade;
     }
 
@@ -168,7 +169,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     }
 
     /** Whether the connection has ended, or the client has sent its close frame. */
-    boolean isClosed() {
+    boolean isClosedByClientOrDisconnected() {
         return disconnected || closingHandshake.isClientClosed();
     }
 
@@ -196,14 +197,14 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (!(message instanceof ByteBuf in) || isClosed()) {
+        if (!(message instanceof ByteBuf in) || isClosedByClientOrDisconnected()) {
             // Discards the last part of the HTTP upgrade request, and any data after the client's close frame.
             ReferenceCountUtil.release(message);
             return;
         }
         long now = System.nanoTime();
         activity.received(now);
-        pipeline.inputArrived(now);
+        pipeline.onInputArrived(now);
         // Count only bytes here; messages are counted when they are complete.
         endpoint.metrics().received(0, in.readableBytes());
         inIteration = true;
@@ -213,7 +214,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         } catch (WebSocketProtocolException e) {
             closeOnProtocolError(e);
         } catch (Throwable e) {
-            failed(e);
+            closeOnUnexpectedError(e);
         } finally {
             in.release();
             endpoint.commands().replyScheduler().endBatch();
@@ -223,7 +224,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        endpoint.readComplete(this);
+        endpoint.onReadComplete(this);
     }
 
     @Override
@@ -252,11 +253,11 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     @Override
     public void onClose(int code, String reason) {
         closingHandshake.clientClosed(code);
-        replyToCloseFrame();
+        replyToCloseFrameIfReady();
     }
 
     /** Answers the client's close frame once its earlier forwarded commands, except blocking ones, have completed. */
-    private void replyToCloseFrame() {
+    private void replyToCloseFrameIfReady() {
         if (closingHandshake.isClientClosed()
                 && !pipeline.hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)) {
             close(closingHandshake.code(), "");
@@ -272,7 +273,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         if (echo) {
             output.writeRaw(binary, content);
         } else {
-            pipeline.read(binary, content);
+            pipeline.decodeAndExecute(binary, content);
         }
     }
 
@@ -284,7 +285,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         long unreadBytesMax = endpoint.budget().isNearlyFull()
                 ? WebSocketBufferAccounting.EXEMPT_BYTES / 2
                 : endpoint.settings().outputBytesMax() / 2;
-        return !closingHandshake.isStarted() && (pipeline.isBlocked() || output.bytes() > unreadBytesMax);
+        return !closingHandshake.isStarted() && (pipeline.isBlocked() || output.totalPendingBytes() > unreadBytesMax);
     }
 
     /** Confirms the opened path subscription to the client. */
@@ -300,20 +301,20 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
         pathSink = sink;
         output.writeEvent(codec.eventHead(null), connected);
-        flush(position);
+        flushWhenSynced(position);
     }
 
     /**
      * Closes the connection because the path subscription could not be opened, or the connect hook has refused the
      * client.
      */
-    void refuse(WebSocketCall call, ErrorCode code, String reason) {
+    void closeAfterFailedOpeningCall(WebSocketCall call, ErrorCode code, String reason) {
         pipeline.onOpeningCallDone(call);
         close(CloseCode.of(code), reason);
     }
 
     /** Sends the output once the log is synced up to this position. */
-    void flush(long position) {
+    void flushWhenSynced(long position) {
         output.requireSync(position);
         if (!inIteration) {
             scheduleIteration();
@@ -347,7 +348,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         } catch (WebSocketProtocolException e) {
             closeOnProtocolError(e);
         } catch (Throwable e) {
-            failed(e);
+            closeOnUnexpectedError(e);
         } finally {
             endpoint.commands().replyScheduler().endBatch();
             inIteration = false;
@@ -357,7 +358,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     /** Flushes the output, advances the closing handshake, checks the buffer limits, and pauses or resumes reading. */
     void endIteration() {
-        replyToCloseFrame();
+        replyToCloseFrameIfReady();
         if (closingHandshake.isLingering() && (!mustLinger() || closingHandshake.isOverdue(System.nanoTime()))) {
             if (context.channel().isActive()) {
                 close(closingHandshake.code(), "");
@@ -370,7 +371,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
         output.endIteration();
         closingHandshake.finish();
-        checkBuffers();
+        enforceBufferLimits();
         flowControl.scheduleResumeIfCapacity();
         pipeline.resumeLinks();
         boolean read = !isBlocked() && input.isEmpty() && !closingHandshake.isLingering();
@@ -389,13 +390,15 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     }
 
     private void updateMemoryAccounting() {
-        buffers.update(reader.heldBytes(), output.bytes() + (compression == null ? 0 : compression.heldBytes()));
+        buffers.update(
+                reader.bufferedBytes(),
+                output.totalPendingBytes() + (compression == null ? 0 : compression.heldBytes()));
     }
 
-    private void checkBuffers() {
+    private void enforceBufferLimits() {
         updateMemoryAccounting();
         // The first argument tells whether events or echoes were written since the last check.
-        String limit = buffers.exceededLimit(flowControl.takeSent() || echo, output.bytes());
+        String limit = buffers.exceededLimit(flowControl.takeSent() || echo, output.totalPendingBytes());
         if (limit != null && !closingHandshake.isStarted()) {
             closeSlowConsumer(limit + " is exceeded");
         }
@@ -422,7 +425,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
             close(CloseCode.UNAUTHENTICATED, refusal);
             return;
         }
-        long unsent = output.unsentBytes();
+        long unsent = output.socketQueueBytes();
         if (unsent > 0) {
             activity.restartIdle(now);
         } else if (activity.isPingDue(now)) {
@@ -445,9 +448,9 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
      * Closes the connection because the server stops. A former leader aborts it if output still waits for a commit that
      * it will not see.
      */
-    void stop() {
-        pipeline.failover().closeAtStop();
-        if (endpoint.hasSteppedDown() && output.awaitsLog()) {
+    void closeOnServerStop() {
+        pipeline.getOrCreateFailover().closeOnEndpointStop();
+        if (endpoint.hasSteppedDown() && output.awaitsLogSync()) {
             closingHandshake.abort();
         }
     }
@@ -496,7 +499,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     }
 
     /** Closes the connection after an unexpected error. */
-    void failed(Throwable cause) {
+    void closeOnUnexpectedError(Throwable cause) {
         if (cause instanceof IOException reset) {
             LOG.debug("WebSocket {}: {}", upgrade.id(), reset.getMessage());
             closingHandshake.abort();
@@ -509,7 +512,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        failed(cause);
+        closeOnUnexpectedError(cause);
     }
 
     @Override
@@ -523,7 +526,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     /** Returns whether a disconnected client still has commands that can be forwarded to the leader. */
     private boolean mustLinger() {
-        return !isClosing() && pipeline.canForwardRemaining(!input.isEmpty() && !isClosed());
+        return !isClosing() && pipeline.canForwardRemaining(!input.isEmpty() && !isClosedByClientOrDisconnected());
     }
 
     private void release() {
@@ -536,7 +539,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         output.release();
         buffers.update(0, 0);
         endpoint.metrics().closed(closingHandshake.code());
-        endpoint.closed(this);
+        endpoint.onConnectionClosed(this);
         upgrade.onClosed(listEntry);
     }
 

@@ -52,7 +52,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private static final int SCRATCH_BYTES = 16 * 1024;
     private static final int STAGED_BYTES_MAX = 256 * 1024;
 
-    private static final Field LEADER_LOST = Field.string(
+    private static final Field LEADER_LOST_PARAMETER = Field.string(
             "leader_lost",
             "If set to 'reply', a failover fails the affected requests instead of closing the connection.");
 
@@ -84,20 +84,20 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     public WebSocketEndpoint(
             Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketCounters metrics) {
         this.loop = loop;
-        this.codecs = List.of(new WebSocketJsonCodec(isMember()), new WebSocketProtoCodec());
+        this.codecs = List.of(new WebSocketJsonCodec(isClusterMember()), new WebSocketProtoCodec());
         this.metrics = metrics;
         this.settings = settings;
         this.budget = budget;
         this.flushQueue = new ReplyFlushQueue<>(loop.timers(), WebSocketEndpoint::endIteration);
         loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll(System.nanoTime()));
-        LeaderTracker leaderTracker = loop.node().leadership();
+        LeaderTracker leaderTracker = loop.node().leaderTracker();
         if (leaderTracker != null) {
             Runnable wake = () -> loop.executor()
                     .execute(() -> connections.forEach(
-                            connection -> connection.pipeline().leaderChanged()));
+                            connection -> connection.pipeline().onLeaderChanged()));
             leaderTracker.onChange(wake);
             // A role change affects every shard, so watching shard 0 suffices.
-            loop.node().onServingChange(0, wake);
+            loop.node().onRoleOrPlacementChange(0, wake);
         }
     }
 
@@ -109,27 +109,30 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                 routes,
                 new HttpRoute(
                         "server.connect",
-                        CommandRoute.get("/ws").about("Commands and subscriptions."),
-                        exchange -> upgrade(exchange, null, FieldSchema.NONE, /* echo= */ false)));
+                        CommandRoute.get("/ws").withSummary("Commands and subscriptions."),
+                        exchange -> acceptWebSocket(exchange, null, FieldSchema.NONE, /* echo= */ false)));
         if (settings.echo()) {
             addWithApiPrefixAlias(
                     routes,
                     new HttpRoute(
                             "server.connect",
-                            CommandRoute.get("/ws/echo").about("Sends back each message."),
-                            exchange -> upgrade(exchange, null, FieldSchema.NONE, /* echo= */ true)));
+                            CommandRoute.get("/ws/echo").withSummary("Sends back each message."),
+                            exchange -> acceptWebSocket(exchange, null, FieldSchema.NONE, /* echo= */ true)));
         }
         for (SubscriptionRoute subscriptionRoute : subscriptionRoutes) {
             if (subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query =
-                        subscriptionRoute.query().and(CommonCommandFields.CREDIT.optional(), LEADER_LOST.optional());
+                FieldSchema query = subscriptionRoute
+                        .query()
+                        .and(CommonCommandFields.CREDIT.optional(), LEADER_LOST_PARAMETER.optional());
                 addWithApiPrefixAlias(
                         routes,
                         new HttpRoute(
                                         subscriptionRoute.command(),
                                         subscriptionRoute.route(),
-                                        exchange -> upgrade(exchange, subscriptionRoute, query, /* echo= */ false))
-                                .withGate(exchange -> upgradeEarlyForHook(exchange, subscriptionRoute, query)));
+                                        exchange ->
+                                                acceptWebSocket(exchange, subscriptionRoute, query, /* echo= */ false))
+                                .withGate(
+                                        exchange -> continueUnlessUpgradedForHook(exchange, subscriptionRoute, query)));
             }
         }
         return routes;
@@ -140,12 +143,12 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
      * browser cannot read the reason for a refused handshake. Returns true if the normal handling should continue
      * instead.
      */
-    private boolean upgradeEarlyForHook(
+    private boolean continueUnlessUpgradedForHook(
             HttpServerExchange exchange, SubscriptionRoute subscriptionRoute, FieldSchema query) {
         if (!SubscriptionPrechecks.needsHook(exchange)) {
             return true;
         }
-        upgrade(exchange, subscriptionRoute, query, /* echo= */ false);
+        acceptWebSocket(exchange, subscriptionRoute, query, /* echo= */ false);
         return false;
     }
 
@@ -156,7 +159,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
     }
 
-    private void upgrade(
+    private void acceptWebSocket(
             HttpServerExchange exchange,
             @Nullable SubscriptionRoute subscriptionRoute,
             FieldSchema query,
@@ -187,7 +190,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         WebSocketConnection connection = new WebSocketConnection(this, codec, compression, exchange, echo);
         connections.add(connection);
         metrics().opened();
-        connection.open(response, subscriptionRoute, query, exchange);
+        connection.completeHandshake(response, subscriptionRoute, query, exchange);
     }
 
     private WebSocketCompressor compressor() {
@@ -216,12 +219,12 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     /** Whether this server is a member of a cluster, which can get further groups at any time. */
-    boolean isMember() {
-        return loop.node().leadership() != null;
+    boolean isClusterMember() {
+        return loop.node().leaderTracker() != null;
     }
 
     static boolean acceptsLeaderLost(HttpServerExchange handshake) {
-        return "reply".equals(handshake.query().textOrNull(LEADER_LOST));
+        return "reply".equals(handshake.query().textOrNull(LEADER_LOST_PARAMETER));
     }
 
     /**
@@ -238,27 +241,30 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     /** Returns whether a follower may serve this read itself. */
-    boolean isMemberRead(CommandSpec command) {
+    boolean canFollowerServeRead(CommandSpec command) {
         return LeaderForwardingPolicy.isMemberRead(loop.node(), command);
     }
 
     /** Returns the leader if it is this node, or if this follower is connected to it; otherwise null. */
     @Nullable
     Server readyLeader() {
-        LeaderTracker leaderTracker = Objects.requireNonNull(loop.node().leadership());
+        LeaderTracker leaderTracker = Objects.requireNonNull(loop.node().leaderTracker());
         Server leader = leaderTracker.leader();
         MemberLink link = leaderTracker.links().toLeader();
         boolean isLinked = link != null && leader != null && link.peer().equals(leader.name());
         return isLinked || !loop.node().isNonLeaderMember() ? leader : null;
     }
 
-    void count(MemberLinks.Event event) {
-        Objects.requireNonNull(loop.node().leadership()).links().counter(event).increment();
+    void recordLinkEvent(MemberLinks.Event event) {
+        Objects.requireNonNull(loop.node().leaderTracker())
+                .links()
+                .counter(event)
+                .increment();
     }
 
     @Override
     public void leadershipEnded() {
-        List.copyOf(connections).forEach(connection -> connection.pipeline().leadershipEnded());
+        List.copyOf(connections).forEach(connection -> connection.pipeline().onLeadershipEnded());
     }
 
     /**
@@ -267,8 +273,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     @Override
     public void cutOff() {
         for (WebSocketConnection connection : List.copyOf(connections)) {
-            if (!connection.upgrade().allowsStaleReads()) {
-                connection.pipeline().failover().closeWithoutLeader();
+            if (!connection.protocolUpgrade().allowsStaleReads()) {
+                connection.pipeline().getOrCreateFailover().closeWithNoLeaderError();
             }
         }
     }
@@ -279,7 +285,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     /** The log position up to which replies may be sent. */
     long syncedPosition() {
-        return loop.node().synced();
+        return loop.node().syncedPosition();
     }
 
     /** Whether this server has stepped down as leader, so that the log will not be synced any further. */
@@ -301,19 +307,19 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     /** The output for the reply of the current command. */
-    BufferedResultEncoder output(SubprotocolCodec codec) {
+    BufferedResultEncoder replyEncoder(SubprotocolCodec codec) {
         return replyEncoders.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
     }
 
     /** An empty output for a part of a large reply. */
-    BufferedResultEncoder largeOutput(SubprotocolCodec codec) {
+    BufferedResultEncoder clearedChunkEncoder(SubprotocolCodec codec) {
         BufferedResultEncoder out = chunkEncoders.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
         out.clear();
         return out;
     }
 
     /** An empty heap buffer for the next message to compress. */
-    ByteBuf staging() {
+    ByteBuf clearedStagingBuffer() {
         if (staging.capacity() > STAGED_BYTES_MAX) {
             staging.release();
             staging = Unpooled.buffer(SCRATCH_BYTES);
@@ -338,7 +344,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                 next.runIteration();
             } catch (Throwable e) {
                 // The failure of one connection must not stop the others.
-                next.failed(e);
+                next.closeOnUnexpectedError(e);
             }
         }
     }
@@ -347,8 +353,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
      * Ends the iteration of a connection after a socket read. Its flush is batched with those of the other ready
      * connections.
      */
-    void readComplete(WebSocketConnection connection) {
-        if (connection.isClosing() || connection.isClosed()) {
+    void onReadComplete(WebSocketConnection connection) {
+        if (connection.isClosing() || connection.isClosedByClientOrDisconnected()) {
             // Flushes at once, because a TCP reset from the client could close the channel before a batched flush sends
             // the close frame.
             connection.endIteration();
@@ -361,11 +367,11 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         try {
             connection.endIteration();
         } catch (Throwable e) {
-            connection.failed(e);
+            connection.closeOnUnexpectedError(e);
         }
     }
 
-    void closed(WebSocketConnection connection) {
+    void onConnectionClosed(WebSocketConnection connection) {
         connections.remove(connection);
         Promise<Void> stopping = stopPromise;
         if (stopping != null && connections.isEmpty()) {
@@ -379,7 +385,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
      *
      * @param waits whether one of the connection's commands is still waiting
      */
-    boolean retain(RunningCommandMemory memory, boolean waits) {
+    boolean retainWhileWaiting(RunningCommandMemory memory, boolean waits) {
         if (waits && stopPromise == null) {
             retainedReservations.add(memory);
             return true;
@@ -405,7 +411,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
             promise.complete();
         }
         for (WebSocketConnection connection : List.copyOf(connections)) {
-            connection.stop();
+            connection.closeOnServerStop();
         }
         loop.vertx().setTimer(STOP_MILLIS_MAX, timer -> promise.tryComplete());
         return promise.future().onComplete(done -> {

@@ -33,7 +33,7 @@ final class WebSocketFlowControl {
 
     /** Returns the number of events that may be sent at the moment. */
     int eventCapacity() {
-        long bufferedBytes = connection.output().bytes();
+        long bufferedBytes = connection.output().totalPendingBytes();
         // When the buffers are nearly full, only clients that read their events get more.
         long max = connection.endpoint().budget().isOverHalfFull()
                 ? LOW_MEMORY_BYTES

@@ -44,7 +44,8 @@ final class WebSocketFrameReader {
         boolean supportsMessageType(boolean binary);
     }
 
-    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle LITTLE_ENDIAN_LONG_VIEW =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final byte[] EMPTY = new byte[0];
     private static final int HEADER_BYTES_MAX = 14;
 
@@ -58,19 +59,19 @@ final class WebSocketFrameReader {
 
     // The state of the current frame.
     private final byte[] header = new byte[HEADER_BYTES_MAX];
-    private int headerBytes;
+    private int headerBytesRead;
     private boolean inPayload;
     private int firstByte;
     private int payloadBytesLeft;
-    private int mask;
+    private int maskingKey;
     private int unmaskedByteCount;
     private byte[] controlPayload = EMPTY;
 
     // The state of the current message.
-    private int opcode = NO_MESSAGE;
+    private int messageOpcode = NO_MESSAGE;
     private boolean compressed;
     private byte[] content = EMPTY;
-    private int size;
+    private int messageLength;
     private int utf8State = Utf8.ACCEPT;
     private boolean discarding;
 
@@ -85,7 +86,7 @@ final class WebSocketFrameReader {
     }
 
     /** The buffered bytes of an incomplete message. */
-    int heldBytes() {
+    int bufferedBytes() {
         return content.length;
     }
 
@@ -93,7 +94,7 @@ final class WebSocketFrameReader {
     void discardMessages() {
         discarding = true;
         content = EMPTY;
-        size = 0;
+        messageLength = 0;
         if (compression != null) {
             compression.releaseWindow();
         }
@@ -107,7 +108,7 @@ final class WebSocketFrameReader {
     void read(ByteBuf in, Receiver receiver) {
         while (true) {
             if (!inPayload) {
-                if ((headerBytes == 0 && !receiver.acceptsFrame()) || !readHeader(in)) {
+                if ((headerBytesRead == 0 && !receiver.acceptsFrame()) || !readHeader(in)) {
                     return;
                 }
                 beginFrame(in, receiver);
@@ -121,12 +122,12 @@ final class WebSocketFrameReader {
     }
 
     private boolean readHeader(ByteBuf in) {
-        while (headerBytes < 2 || headerBytes < headerLength()) {
+        while (headerBytesRead < 2 || headerBytesRead < headerLength()) {
             if (!in.isReadable()) {
                 return false;
             }
-            header[headerBytes++] = in.readByte();
-            if (headerBytes == 2) {
+            header[headerBytesRead++] = in.readByte();
+            if (headerBytesRead == 2) {
                 validateFirstTwoBytes();
             }
         }
@@ -159,17 +160,17 @@ final class WebSocketFrameReader {
             throw violation("the frame is not masked");
         }
         if (frameOpcode >= WebSocketFrameHeader.CLOSE) {
-            checkControl(frameOpcode);
-        } else if (startsMessage && opcode != NO_MESSAGE) {
+            validateControlFrame(frameOpcode);
+        } else if (startsMessage && messageOpcode != NO_MESSAGE) {
             throw violation("a message starts within another");
-        } else if (frameOpcode == WebSocketFrameHeader.CONTINUATION && opcode == NO_MESSAGE) {
+        } else if (frameOpcode == WebSocketFrameHeader.CONTINUATION && messageOpcode == NO_MESSAGE) {
             throw violation("there is no message to continue");
         } else if (frameOpcode > WebSocketFrameHeader.BINARY) {
             throw violation("the opcode is reserved");
         }
     }
 
-    private void checkControl(int frameOpcode) {
+    private void validateControlFrame(int frameOpcode) {
         if (frameOpcode > WebSocketFrameHeader.PONG) {
             throw violation("the opcode is reserved");
         }
@@ -188,13 +189,13 @@ final class WebSocketFrameReader {
     private void beginFrame(ByteBuf in, Receiver receiver) {
         long length = payloadLength();
         // The last four header bytes are the masking key. It is stored little-endian, as unmask reads the payload.
-        int offset = headerBytes - 4;
-        mask = (header[offset] & 0xff)
+        int offset = headerBytesRead - 4;
+        maskingKey = (header[offset] & 0xff)
                 | (header[offset + 1] & 0xff) << 8
                 | (header[offset + 2] & 0xff) << 16
                 | (header[offset + 3] & 0xff) << 24;
         unmaskedByteCount = 0;
-        headerBytes = 0;
+        headerBytesRead = 0;
         inPayload = true;
         firstByte = header[0];
         if ((firstByte & OPCODE_MASK) >= WebSocketFrameHeader.CLOSE) {
@@ -211,16 +212,16 @@ final class WebSocketFrameReader {
                                 ? "binary messages need the subprotocol synap.v1.proto"
                                 : "text messages need the subprotocol synap.v1.json");
             }
-            opcode = frameOpcode;
+            messageOpcode = frameOpcode;
             compressed = (firstByte & WebSocketFrameHeader.RSV1) != 0;
             utf8State = Utf8.ACCEPT;
         }
-        if (length > messageBytesMax - size) {
+        if (length > messageBytesMax - messageLength) {
             throw new WebSocketProtocolException(
                     CloseCode.TOO_BIG, "larger than " + messageBytesMax + " bytes (websocket.message_bytes_max)");
         }
         payloadBytesLeft = (int) length;
-        reserve(in.readableBytes());
+        growMessageBuffer(in.readableBytes());
     }
 
     /** Decodes the payload length. After the marker 126 or 127, it is the big-endian number before the masking key. */
@@ -230,7 +231,7 @@ final class WebSocketFrameReader {
             return shortLength;
         }
         long length = 0;
-        for (int i = 2; i < headerBytes - 4; i++) {
+        for (int i = 2; i < headerBytesRead - 4; i++) {
             length = length << 8 | (header[i] & 0xff);
         }
         if (length < 0 || length < (shortLength == 126 ? 126 : 0x10000)) {
@@ -240,15 +241,15 @@ final class WebSocketFrameReader {
     }
 
     /** Grows the message buffer for the available bytes, and for some of the announced ones. */
-    private void reserve(int readable) {
-        int needed = size + Math.min(payloadBytesLeft, Math.max(readable, 1));
+    private void growMessageBuffer(int readable) {
+        int needed = messageLength + Math.min(payloadBytesLeft, Math.max(readable, 1));
         if (needed > content.length && !discarding) {
             int doubled = (int) Math.min(messageBytesMax, Math.max(content.length * 2L, PREALLOCATED_BYTES));
             // The total length is known only at the last fragment. Growing to an exact size for each fragment would
             // copy the message each time.
             boolean isLast = (firstByte & WebSocketFrameHeader.FIN) != 0;
             content = Arrays.copyOf(
-                    content, Math.max(needed, isLast ? Math.min(size + payloadBytesLeft, doubled) : doubled));
+                    content, Math.max(needed, isLast ? Math.min(messageLength + payloadBytesLeft, doubled) : doubled));
         }
     }
 
@@ -264,11 +265,11 @@ final class WebSocketFrameReader {
             } else if (discarding) {
                 in.skipBytes(length);
             } else {
-                reserve(length);
-                in.readBytes(content, size, length);
-                unmask(content, size, size + length);
-                checkUtf8(size, size + length);
-                size += length;
+                growMessageBuffer(length);
+                in.readBytes(content, messageLength, length);
+                unmask(content, messageLength, messageLength + length);
+                checkUtf8(messageLength, messageLength + length);
+                messageLength += length;
             }
             payloadBytesLeft -= length;
         }
@@ -276,7 +277,7 @@ final class WebSocketFrameReader {
     }
 
     private void checkUtf8(int from, int to) {
-        if (opcode == WebSocketFrameHeader.TEXT && !compressed) {
+        if (messageOpcode == WebSocketFrameHeader.TEXT && !compressed) {
             utf8State = Utf8.check(utf8State, content, from, to);
             if (utf8State == Utf8.REJECT) {
                 throw invalidUtf8();
@@ -289,11 +290,11 @@ final class WebSocketFrameReader {
      * ended, and the multiplication copies it into both halves of a long.
      */
     private void unmask(byte[] bytes, int from, int to) {
-        int rotated = Integer.rotateRight(mask, 8 * (unmaskedByteCount & 3));
+        int rotated = Integer.rotateRight(maskingKey, 8 * (unmaskedByteCount & 3));
         long mask64 = (rotated & 0xffff_ffffL) * 0x1_0000_0001L;
         int i = from;
         for (; i + 8 <= to; i += 8) {
-            LONG.set(bytes, i, (long) LONG.get(bytes, i) ^ mask64);
+            LITTLE_ENDIAN_LONG_VIEW.set(bytes, i, (long) LITTLE_ENDIAN_LONG_VIEW.get(bytes, i) ^ mask64);
         }
         for (int shift = 0; i < to; i++, shift += 8) {
             bytes[i] ^= (byte) (mask64 >>> shift);
@@ -303,9 +304,9 @@ final class WebSocketFrameReader {
 
     private void endFrame(Receiver receiver) {
         switch (firstByte & OPCODE_MASK) {
-            case WebSocketFrameHeader.PING -> receiver.onPing(takeControl());
+            case WebSocketFrameHeader.PING -> receiver.onPing(takeControlPayload());
             case WebSocketFrameHeader.PONG -> controlPayload = EMPTY;
-            case WebSocketFrameHeader.CLOSE -> handleCloseFrame(takeControl(), receiver);
+            case WebSocketFrameHeader.CLOSE -> handleCloseFrame(takeControlPayload(), receiver);
             default -> {
                 if ((firstByte & WebSocketFrameHeader.FIN) != 0) {
                     endMessage(receiver);
@@ -314,7 +315,7 @@ final class WebSocketFrameReader {
         }
     }
 
-    private byte[] takeControl() {
+    private byte[] takeControlPayload() {
         byte[] payload = controlPayload;
         controlPayload = EMPTY;
         return payload;
@@ -336,12 +337,12 @@ final class WebSocketFrameReader {
     }
 
     private void endMessage(Receiver receiver) {
-        byte[] payload = size == content.length ? content : Arrays.copyOf(content, size);
-        boolean binary = opcode == WebSocketFrameHeader.BINARY;
+        byte[] payload = messageLength == content.length ? content : Arrays.copyOf(content, messageLength);
+        boolean binary = messageOpcode == WebSocketFrameHeader.BINARY;
         PerMessageDeflate inflater = compressed ? compression : null;
         content = EMPTY;
-        size = 0;
-        opcode = NO_MESSAGE;
+        messageLength = 0;
+        messageOpcode = NO_MESSAGE;
         if (discarding) {
             return;
         }

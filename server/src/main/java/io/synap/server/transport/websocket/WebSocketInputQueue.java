@@ -25,7 +25,7 @@ final class WebSocketInputQueue {
         ArrayDeque<ByteBuf> queue = buffers;
         if (queue == null) {
             reader.read(in, connection);
-            if (!in.isReadable() || connection.isClosed()) {
+            if (!in.isReadable() || connection.isClosedByClientOrDisconnected()) {
                 return;
             }
             queue = new ArrayDeque<>(2);
@@ -37,7 +37,7 @@ final class WebSocketInputQueue {
     /** Continues to read, until the connection accepts no more. */
     void read() {
         ArrayDeque<ByteBuf> queue = buffers;
-        while (queue != null && !connection.isClosed()) {
+        while (queue != null && !connection.isClosedByClientOrDisconnected()) {
             ByteBuf head = queue.peek();
             if (head == null) {
                 buffers = null;

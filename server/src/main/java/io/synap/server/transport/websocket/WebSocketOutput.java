@@ -86,9 +86,9 @@ final class WebSocketOutput {
     private @Nullable ArrayDeque<Part> parts;
 
     /** The size of the frames in {@link #parts}. */
-    private long heldBytes;
+    private long queuedPartBytes;
 
-    private long written;
+    private long writtenBytes;
     private long syncPosition;
     private boolean unflushed;
     /** Whether the current message is written to the shared staging buffer, to be compressed from there. */
@@ -119,13 +119,13 @@ final class WebSocketOutput {
     }
 
     /** All unsent bytes, including those in the socket's queue. */
-    long bytes() {
+    long totalPendingBytes() {
         ByteBuf buffer = batch;
-        return heldBytes + (buffer == null ? 0 : buffer.readableBytes()) + unsentBytes();
+        return queuedPartBytes + (buffer == null ? 0 : buffer.readableBytes()) + socketQueueBytes();
     }
 
     /** Bytes that the socket has not sent yet. */
-    long unsentBytes() {
+    long socketQueueBytes() {
         ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
         return unsent == null ? 0 : unsent.totalPendingWriteBytes();
     }
@@ -133,7 +133,7 @@ final class WebSocketOutput {
     /** Returns the approximate number of bytes that the socket has sent. It grows only while the client reads. */
     long sentBytes() {
         ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
-        return written - unsentBytes() + (unsent == null ? 0 : unsent.currentProgress());
+        return writtenBytes - socketQueueBytes() + (unsent == null ? 0 : unsent.currentProgress());
     }
 
     void writeReply(BufferedResultEncoder content) {
@@ -157,7 +157,7 @@ final class WebSocketOutput {
     }
 
     /** Sends a large reply of another group. Later output waits until it is complete. */
-    void writeForwarded(ForwardedReplyFragments large) {
+    void queueForwardedFragments(ForwardedReplyFragments large) {
         queueBatch();
         Part part = new Part(null, null);
         part.forwardedReply = large;
@@ -187,7 +187,7 @@ final class WebSocketOutput {
         }
         staged = !batchesMessages && shouldCompress(length);
         if (staged) {
-            return endpoint.staging();
+            return endpoint.clearedStagingBuffer();
         }
         ByteBuf target = batchBuffer(length);
         if (!batchesMessages) {
@@ -196,9 +196,9 @@ final class WebSocketOutput {
         return target;
     }
 
-    private void endMessage(ByteBuf written, int opcode) {
+    private void endMessage(ByteBuf payloadBuffer, int opcode) {
         if (staged) {
-            ByteBuf compressed = compress(written);
+            ByteBuf compressed = compress(payloadBuffer);
             ByteBuf target = batchBuffer(compressed.readableBytes());
             WebSocketFrameHeader.write(
                     target, WebSocketFrameHeader.FIN | WebSocketFrameHeader.RSV1 | opcode, compressed.readableBytes());
@@ -251,7 +251,7 @@ final class WebSocketOutput {
         int firstByte = WebSocketFrameHeader.FIN | opcode();
         ByteBuf frame = buffer;
         if (shouldCompress(length)) {
-            ByteBuf staged = endpoint.staging();
+            ByteBuf staged = endpoint.clearedStagingBuffer();
             staged.writeBytes(buffer);
             buffer.release();
             ByteBuf compressed = compress(staged);
@@ -275,21 +275,21 @@ final class WebSocketOutput {
     }
 
     /** Sends a large reply in parts, as fast as the socket accepts them. Each part is a fragment of one message. */
-    void writeLargeReply(SubprotocolCodec.ChunkedReply large) {
+    void queueLargeReply(SubprotocolCodec.ChunkedReply large) {
         queueBatch();
         enqueuePart(new Part(null, large));
         endpoint.metrics().sent(1, 0);
     }
 
     /** Sends the close frame after all other output. */
-    void close(int code, String reason) {
+    void queueCloseFrame(int code, String reason) {
         queueBatch();
-        Part last = new Part(closeFrame(code, reason), null);
+        Part last = new Part(encodeCloseFrame(code, reason), null);
         last.isCloseFrame = true;
         enqueuePart(last);
     }
 
-    private ByteBuf closeFrame(int code, String reason) {
+    private ByteBuf encodeCloseFrame(int code, String reason) {
         byte[] text = reason.getBytes(StandardCharsets.UTF_8);
         // The close code takes two bytes of the payload.
         int length = Math.min(text.length, WebSocketFrameHeader.CONTROL_BYTES_MAX - 2);
@@ -311,7 +311,7 @@ final class WebSocketOutput {
     void writeControlFrame(int opcode, byte[] payload) {
         ByteBuf frame = context.alloc().directBuffer(payload.length + 2);
         WebSocketFrameHeader.write(frame, WebSocketFrameHeader.FIN | opcode, payload.length);
-        write(frame.writeBytes(payload));
+        writeToChannel(frame.writeBytes(payload));
     }
 
     private void queueBatch() {
@@ -328,7 +328,7 @@ final class WebSocketOutput {
             parts = queue;
         }
         queue.add(part);
-        heldBytes += part.bytes();
+        queuedPartBytes += part.bytes();
     }
 
     /** Holds the output of this iteration until the log is synced up to this position. */
@@ -344,7 +344,7 @@ final class WebSocketOutput {
         if (buffer != null) {
             ByteBuf frames = takeBatch(buffer);
             if (parts == null && position <= endpoint.syncedPosition()) {
-                write(frames);
+                writeToChannel(frames);
             } else {
                 enqueuePart(new Part(frames, null));
             }
@@ -382,7 +382,7 @@ final class WebSocketOutput {
         while (queue != null && head != null && head.position <= endpoint.syncedPosition()) {
             SubprotocolCodec.ChunkedReply large = head.large;
             if (large != null) {
-                if (!sendLarge(head, large)) {
+                if (!sendLargeReplyChunks(head, large)) {
                     return;
                 }
                 large.close();
@@ -392,11 +392,11 @@ final class WebSocketOutput {
                 // The node that was sending this reply was lost, so the message can never be completed.
                 head = skipToClose(queue);
                 continue;
-            } else if (head.forwardedReply != null && !sendForwarded(head.forwardedReply)) {
+            } else if (head.forwardedReply != null && !sendForwardedFragments(head.forwardedReply)) {
                 return;
             } else if (head.frames != null) {
-                heldBytes -= head.bytes();
-                write(head.frames);
+                queuedPartBytes -= head.bytes();
+                writeToChannel(head.frames);
             }
             queue.remove();
             head = queue.peek();
@@ -413,29 +413,29 @@ final class WebSocketOutput {
     private Part skipToClose(ArrayDeque<Part> queue) {
         while (!queue.element().isCloseFrame) {
             Part dropped = queue.remove();
-            heldBytes -= dropped.bytes();
+            queuedPartBytes -= dropped.bytes();
             dropped.release();
         }
         return queue.element();
     }
 
     /** Writes the fragments that have arrived, as far as the socket accepts them. Returns true after the last one. */
-    private boolean sendForwarded(ForwardedReplyFragments large) {
+    private boolean sendForwardedFragments(ForwardedReplyFragments large) {
         while (large.hasFrames() && context.channel().isWritable()) {
             ByteBuf frame = large.next();
             endpoint.metrics().sent(0, frame.readableBytes());
-            write(frame);
+            writeToChannel(frame);
         }
         return large.isComplete() && !large.hasFrames();
     }
 
     /** Writes as much of a large reply as the socket accepts. Returns true when it is complete. */
-    private boolean sendLarge(Part part, SubprotocolCodec.ChunkedReply large) {
+    private boolean sendLargeReplyChunks(Part part, SubprotocolCodec.ChunkedReply large) {
         for (int i = 0; i < CHUNKS_PER_ITERATION; i++) {
             if (!context.channel().isWritable()) {
                 return false;
             }
-            BufferedResultEncoder out = endpoint.largeOutput(codec);
+            BufferedResultEncoder out = endpoint.clearedChunkEncoder(codec);
             boolean last = large.next(out);
             if (out.size() == 0 && !last) {
                 break;
@@ -444,7 +444,7 @@ final class WebSocketOutput {
             frame.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX);
             out.copyTo(frame);
             endpoint.metrics().sent(0, frame.readableBytes());
-            write(prependHeader(frame, (part.started ? 0 : opcode()) | (last ? WebSocketFrameHeader.FIN : 0)));
+            writeToChannel(prependHeader(frame, (part.started ? 0 : opcode()) | (last ? WebSocketFrameHeader.FIN : 0)));
             part.started = true;
             if (last) {
                 return true;
@@ -454,12 +454,12 @@ final class WebSocketOutput {
         return false;
     }
 
-    private void write(ByteBuf frames) {
+    private void writeToChannel(ByteBuf frames) {
         if (!context.channel().isActive()) {
             frames.release();
             return;
         }
-        written += frames.readableBytes();
+        writtenBytes += frames.readableBytes();
         unflushed = true;
         var _ = context.write(frames, context.voidPromise());
     }
@@ -472,7 +472,7 @@ final class WebSocketOutput {
     }
 
     /** Whether output waits until the log is synced. */
-    boolean awaitsLog() {
+    boolean awaitsLogSync() {
         Part head = parts == null ? null : parts.peek();
         return head != null && head.position > endpoint.syncedPosition();
     }
@@ -496,7 +496,7 @@ final class WebSocketOutput {
         }
         ArrayDeque<Part> queue = parts;
         parts = null;
-        heldBytes = 0;
+        queuedPartBytes = 0;
         if (queue != null) {
             queue.forEach(Part::release);
         }

@@ -108,7 +108,7 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
 
     @Override
     public void begin(BufferedResultEncoder out, Request request) {
-        var _ = ((ProtoResultEncoder) out).begin(requestId(request));
+        var _ = ((ProtoResultEncoder) out).beginResponse(requestId(request));
     }
 
     @Override
@@ -118,7 +118,7 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
 
     @Override
     public void fail(BufferedResultEncoder out, @Nullable Request request, ErrorCode code, String detail) {
-        ((ProtoResultEncoder) out).fail(request == null ? 0 : requestId(request), code, detail);
+        ((ProtoResultEncoder) out).replaceWithError(request == null ? 0 : requestId(request), code, detail);
     }
 
     @Override

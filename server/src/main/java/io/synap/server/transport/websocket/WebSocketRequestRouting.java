@@ -40,7 +40,7 @@ final class WebSocketRequestRouting {
         }
         if (!endpoint.isFollower()) {
             // A node that was just elected queues the request behind those still pending for the former leader.
-            return pipeline.hasForwardedBefore(call.number(), ForwardedRequest::isForLeader)
+            return pipeline.hasForwardedBefore(call.requestNumber(), ForwardedRequest::isForLeader)
                     ? RequestRoute.FORWARDED
                     : RequestRoute.UNROUTED;
         }
@@ -51,8 +51,8 @@ final class WebSocketRequestRouting {
         if (isUnauthenticated || command.family() == CommandFamily.CONNECTION) {
             return RequestRoute.LOCAL;
         }
-        boolean readsLocally = endpoint.isMemberRead(command)
-                && !pipeline.hasForwardedBefore(call.number(), earlier -> earlier.mustPrecede(command));
+        boolean readsLocally = endpoint.canFollowerServeRead(command)
+                && !pipeline.hasForwardedBefore(call.requestNumber(), earlier -> earlier.mustPrecede(command));
         return readsLocally ? RequestRoute.FENCED : RequestRoute.FORWARDED;
     }
 

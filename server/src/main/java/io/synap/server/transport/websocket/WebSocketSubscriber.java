@@ -26,7 +26,7 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
 
     @Override
     public ConnectionAuthState authState() {
-        return connection.upgrade().authState();
+        return connection.protocolUpgrade().authState();
     }
 
     @Override
@@ -92,18 +92,18 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
     @Override
     public boolean failsOver(ConnectionSubscriptionSink sink) {
         ConnectionFailover failover = connection.pipeline().failoverIfUsed();
-        return failover != null && connection.endpoint().isFollower() && failover.needsLeader(sink.name());
+        return failover != null && connection.endpoint().isFollower() && failover.subscriptionNeedsLeader(sink.name());
     }
 
     @Override
     public void flush(long position) {
-        connection.flush(position);
+        connection.flushWhenSynced(position);
     }
 
     @Override
     public void onSoleSubscriptionEnded(SynapException reason) {
         if (reason.code() == ErrorCode.SHUTTING_DOWN) {
-            connection.pipeline().failover().closeAtStop();
+            connection.pipeline().getOrCreateFailover().closeOnEndpointStop();
         } else {
             connection.close(CloseCode.of(reason.code()), String.valueOf(reason.getMessage()));
         }

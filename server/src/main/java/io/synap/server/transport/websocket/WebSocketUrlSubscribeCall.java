@@ -91,12 +91,12 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         this.headers = exchange.request().headers();
         this.requestId = exchange.requestId();
         this.uri = exchange.request().uri();
-        setRunsOnMember(exchange.runsOnMember());
+        setRunsOnNonLeader(exchange.runsOnNonLeader());
         this.needsPermissionCheck = SubscriptionPrechecks.needsHook(exchange);
-        this.pathVariables = new byte[exchange.pathParameters()][];
+        this.pathVariables = new byte[exchange.pathVariableCount()][];
         NativeByteString text = new NativeByteString();
         for (int i = 0; i < pathVariables.length; i++) {
-            exchange.path(i, text);
+            exchange.decodePathVariable(i, text);
             pathVariables[i] = text.toArray();
         }
     }
@@ -108,14 +108,14 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         setCommand(command, counter);
         if (needsPermissionCheck) {
             callConnectHook();
-            executor().admit(this, command, counter, null);
+            executor().routeAndAdmit(this, command, counter, null);
         }
         if (subscriptionRoute.dialect() == ApiDialect.REST) {
             query.check(querySchema);
         }
         RetainedHeapLimit.check();
         if (command.has(CommandTrait.LEADER_SUBSCRIPTION)
-                && connection.endpoint().isMember()) {
+                && connection.endpoint().isClusterMember()) {
             leaderSubscription = registerForFailover();
             if (connection.endpoint().isFollower()) {
                 throw new LeaderRequiredException();
@@ -159,7 +159,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         }
         ForwardedPathSubscription subscription =
                 new ForwardedPathSubscription(new ShardGroupConnector.Target(uri, lokiHeaders));
-        connection.pipeline().failover().setPathSubscription(subscription);
+        connection.pipeline().getOrCreateFailover().setPathSubscription(subscription);
         return subscription;
     }
 
@@ -178,7 +178,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
             link.startDraining();
         } else {
             var _ = registerForFailover();
-            connection.pipeline().failover().forwardPathSubscription();
+            connection.pipeline().getOrCreateFailover().forwardPathSubscription();
         }
         return true;
     }
@@ -265,7 +265,8 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
                 openedSink.close();
             }
             ErrorCode code = error == null ? ErrorCode.INTERNAL : error.code();
-            connection.refuse(this, code, error == null ? code.message() : String.valueOf(error.getMessage()));
+            connection.closeAfterFailedOpeningCall(
+                    this, code, error == null ? code.message() : String.valueOf(error.getMessage()));
             return;
         }
         ForwardingLinkServer link = connection.pipeline().linkServer();

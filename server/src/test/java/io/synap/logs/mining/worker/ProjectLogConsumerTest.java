@@ -123,7 +123,7 @@ class ProjectLogConsumerTest {
             try {
                 ProjectLogConsumer consumer = consumers.computeIfAbsent(
                         one, each -> new ProjectLogConsumer(faulty, MEMORY, bytes -> bytes, counters));
-                var _ = consumer.step();
+                var _ = consumer.processNextPage();
                 if (random.nextInt(3) == 0) {
                     consumer.commit();
                 }
@@ -135,7 +135,7 @@ class ProjectLogConsumerTest {
 
         assertThat(bodies()).isEqualTo(sent);
         assertThat(rooms.checkpoint().lines()).isEqualTo(sent.size());
-        assertThat(rooms.sources().values().stream()
+        assertThat(rooms.readSourceProgress().values().stream()
                         .mapToLong(each -> each.lines())
                         .sum())
                 .isEqualTo(sent.size());
@@ -167,7 +167,7 @@ class ProjectLogConsumerTest {
     void consumerOfDeletedProjectCannotCommitToRecreatedProject() {
         send("app", List.of("a secret of the first project"));
         ProjectLogConsumer late = consumer(MEMORY);
-        var _ = late.step();
+        var _ = late.processNextPage();
         long created = rooms.backlog().created().toEpochMilli();
         Eventually.until(() -> System.currentTimeMillis() > created + 2);
         createAgain();
@@ -181,7 +181,7 @@ class ProjectLogConsumerTest {
 
     @Test
     void malformedInputEventIsSkippedAndCounted() {
-        var _ = rooms.append(List.of(NewEvent.of("no batch".getBytes(UTF_8))), false);
+        var _ = rooms.appendInput(List.of(NewEvent.of("no batch".getBytes(UTF_8))), false);
         send("app", List.of("after it"));
         finish(consumer(MEMORY));
 
@@ -205,11 +205,11 @@ class ProjectLogConsumerTest {
                     Map.of(),
                     lines,
                     ProjectLogFormats.NONE);
-            var _ = rooms.append(List.of(batch.toEvent()), false);
+            var _ = rooms.appendInput(List.of(batch.toEvent()), false);
         }
         finish(consumer(MEMORY));
 
-        assertThat(rooms.sources().values())
+        assertThat(rooms.readSourceProgress().values())
                 .extracting(LogSourceProgress::source, LogSourceProgress::problems)
                 .containsExactlyInAnyOrder(
                         tuple("live", Map.of("wrong_time", 2L)), tuple("file", Map.of("wrong_time", 1L)));
@@ -231,7 +231,7 @@ class ProjectLogConsumerTest {
         assertThat(rooms.records().events(From.first()).flatMap(event -> LogRecord.decode(event.value()).stream()))
                 .extracting(record -> record.entry().timeNanos())
                 .containsExactly(0L, first, first, first, 0L, first, first + 1_000_000_000);
-        assertThat(rooms.sources().values())
+        assertThat(rooms.readSourceProgress().values())
                 .extracting(LogSourceProgress::source, LogSourceProgress::untimedEntries)
                 .contains(tuple(upload, 3L));
     }
@@ -242,7 +242,7 @@ class ProjectLogConsumerTest {
                 .mapToObj(stream -> new RawLogLine("10:00:00 INFO started", "app" + stream, 0, Map.of(), false))
                 .toList();
         for (int i = 0; i < 50; i++) {
-            var _ = rooms.append(
+            var _ = rooms.appendInput(
                     List.of(new RawLineBatch(
                                     "s" + i, ZoneOffset.UTC, "", false, false, Map.of(), lines, ProjectLogFormats.NONE)
                             .toEvent()),
@@ -252,7 +252,7 @@ class ProjectLogConsumerTest {
         finish(consumer);
 
         assertThat(consumer.bytes()).isLessThan(1 << 20);
-        assertThat(rooms.sources().values()).hasSize(50).allMatch(each -> each.lines() == 100);
+        assertThat(rooms.readSourceProgress().values()).hasSize(50).allMatch(each -> each.lines() == 100);
     }
 
     @Test
@@ -262,7 +262,7 @@ class ProjectLogConsumerTest {
         rooms.state().publish(NewEvent.of("{}".getBytes(UTF_8)).type(LogProjectRooms.PATTERN));
 
         assertThat(rooms.checkpoint().lines()).isOne();
-        assertThat(rooms.sources()).containsOnlyKeys("app");
+        assertThat(rooms.readSourceProgress()).containsOnlyKeys("app");
     }
 
     @Test
@@ -274,7 +274,7 @@ class ProjectLogConsumerTest {
         finish(consumer(MEMORY));
 
         assertThat(bodies()).containsExactly("first", "third");
-        assertThat(rooms.sources()).containsOnlyKeys("kept");
+        assertThat(rooms.readSourceProgress()).containsOnlyKeys("kept");
     }
 
     @Test
@@ -284,7 +284,7 @@ class ProjectLogConsumerTest {
         finish(consumer);
         long checkpoint = rooms.checkpoint().number();
 
-        IntStream.range(0, 10).forEach(_ -> consumer.shrinkTo(200 << 10));
+        IntStream.range(0, 10).forEach(_ -> consumer.evictAndCommitIfAbove(200 << 10));
 
         assertThat(countedByPatterns()).isEqualTo(300);
         assertThat(rooms.checkpoint().number()).isEqualTo(checkpoint);
@@ -312,11 +312,11 @@ class ProjectLogConsumerTest {
                 Map.of(),
                 lines.stream().map(RawLogLine::of).toList(),
                 ProjectLogFormats.NONE);
-        var _ = rooms.append(List.of(batch.toEvent()), false);
+        var _ = rooms.appendInput(List.of(batch.toEvent()), false);
     }
 
     private void control(MiningControlMessage kind, String data) {
-        var _ = rooms.sendControlMessage(kind, data.getBytes(UTF_8), Duration.ZERO);
+        var _ = rooms.sendControlMessageAndWait(kind, data.getBytes(UTF_8), Duration.ZERO);
     }
 
     private ProjectLogConsumer consumer(long bytesMax) {
@@ -326,7 +326,7 @@ class ProjectLogConsumerTest {
     private static void finish(ProjectLogConsumer consumer) {
         boolean hasMore = true;
         while (hasMore) {
-            hasMore = consumer.step();
+            hasMore = consumer.processNextPage();
         }
         consumer.commit();
     }

@@ -27,17 +27,17 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
     private final BlockingQueue<List<LiveTailSubscription.Update>> received = new LinkedBlockingQueue<>(10);
 
     @Override
-    public void updates(List<LiveTailSubscription.Update> updates) {
+    public void onUpdates(List<LiveTailSubscription.Update> updates) {
         received.add(updates);
     }
 
     @Override
-    public void ended(SynapException reason) {
+    public void onEnded(SynapException reason) {
         received.add(List.of());
     }
 
     private List<String> next(LiveTailSubscription tail) throws InterruptedException {
-        tail.next();
+        tail.requestUpdates();
         return received.take().stream().map(each -> each.cursor().text()).toList();
     }
 

@@ -72,7 +72,7 @@ class ClusterCancelTest {
 
     private void awaitWaiters(String name, int count) {
         DataNode node = name.startsWith("{far}") ? other.node() : cluster.node(leader);
-        Eventually.until(() -> node.waiters().count(HashSlots.shardOf(name.getBytes(UTF_8))) == count);
+        Eventually.until(() -> node.waiters().waiterCount(HashSlots.shardOf(name.getBytes(UTF_8))) == count);
     }
 
     private static void pop(JsonWebSocketClient socket, int id, String key) {

@@ -88,7 +88,7 @@ class ClusterRespRelayTest {
 
     private void awaitLinks() {
         Eventually.until(() -> IntStream.range(0, SPARE)
-                .anyMatch(i -> Objects.requireNonNull(node(i).leadership())
+                .anyMatch(i -> Objects.requireNonNull(node(i).leaderTracker())
                                 .links()
                                 .asLeader()
                                 .links()

@@ -304,7 +304,8 @@ class MemberClientsTest {
                         "POST",
                         "/command",
                         "{'command':'queue.receive','payload':{'queue':'polled','consumer':'me','wait_ms':60000}}")));
-        Eventually.until(() -> cluster.node(leader).waiters().count(TestCluster.shardOf("polled")) >= polls.size());
+        Eventually.until(
+                () -> cluster.node(leader).waiters().waiterCount(TestCluster.shardOf("polled")) >= polls.size());
         CompletableFuture<Void> transfer = new CompletableFuture<>();
         int window = 20;
         for (int sent = 0, after = 0; after < 2 * window; sent++, after += transfer.isDone() ? 1 : 0) {

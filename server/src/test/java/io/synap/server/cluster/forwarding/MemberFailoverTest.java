@@ -222,7 +222,7 @@ class MemberFailoverTest {
         ReplicatedLog log = cluster.member(leader).replicatedLog();
         var popped = cluster.request(leader, "POST", "/command", pop("refused"));
         awaitWaiters("refused", 1);
-        long term = log.term();
+        long term = log.lastExecutionTerm();
         try (RatisPause pause = new RatisPause(RatisPause.APPEND, follower)) {
             Eventually.until(pause::isReached);
             var drain = cluster.request(leader, "POST", "/cluster/drain", "{'to':'" + follower + "'}");
@@ -230,7 +230,7 @@ class MemberFailoverTest {
         }
         cluster.call(leader, "list.rpush", "{'key':'refused','values':['item']}");
 
-        assertThat(log.term()).isEqualTo(term);
+        assertThat(log.lastExecutionTerm()).isEqualTo(term);
         assertThat(popped.join().body()).contains("item");
     }
 
@@ -240,7 +240,7 @@ class MemberFailoverTest {
 
     private void awaitWaiters(String name, int count) {
         int shard = TestCluster.shardOf(name);
-        Eventually.until(() -> cluster.node(leader).waiters().count(shard) == count);
+        Eventually.until(() -> cluster.node(leader).waiters().waiterCount(shard) == count);
     }
 
     @Test

@@ -105,7 +105,7 @@ class MemberSessionClusterTest {
     }
 
     private int waiters(String name) {
-        return cluster.node(leader.name()).waiters().count(TestCluster.shardOf(name));
+        return cluster.node(leader.name()).waiters().waiterCount(TestCluster.shardOf(name));
     }
 
     private RespClient blockedOn(String list) throws IOException {
@@ -309,7 +309,7 @@ class MemberSessionClusterTest {
         try (TestServer other = cluster.addGroupWith("far");
                 LateDeliveryProxy proxy = new LateDeliveryProxy(other.httpPort())) {
             // Each poll of the other group sets its real port again.
-            groups.onLeader(polled -> groups.setLeader(2, at(polled, proxy.port(), 0)));
+            groups.addLeaderListener(polled -> groups.setLeader(2, at(polled, proxy.port(), 0)));
             groups.setLeader(2, null);
             JsonWebSocketClient socket;
             do {

@@ -53,7 +53,7 @@ final class ReadFenceTest {
 
     @BeforeEach
     void join() {
-        node.joinCluster(new LeaderTracker("n1", new SecureRandom()));
+        node.setLeaderTracker(new LeaderTracker("n1", new SecureRandom()));
     }
 
     @AfterEach
@@ -67,7 +67,7 @@ final class ReadFenceTest {
 
     @Test
     void leaderAnswersReadIndexRequestOnlyAfterItsPendingWritesCommit() {
-        ShardAccessor access = node.newAccess();
+        ShardAccessor access = node.newAccessor();
         Operation operation = new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("v"));
         long address = access.scratch(OperationCodec.encodedLengthMax(operation));
         var _ = OperationCodec.encode(operation, address);
@@ -79,14 +79,14 @@ final class ReadFenceTest {
 
         assertThat(link.sent.getFirst().asLongBuffer().get(1 + SHARD))
                 .isPositive()
-                .isEqualTo(engine.appliedSequence(SHARD));
+                .isEqualTo(engine.sequenceForMetrics(SHARD));
     }
 
     @Test
     void formerLeaderDoesNotAnswerPendingReadIndexRequestAfterSteppingDown() {
         log.barrier = ++log.appended;
         askLeader();
-        node.become(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.REPLICA);
         log.commit();
 
         assertThat(link.sent).isEmpty();
@@ -97,7 +97,7 @@ final class ReadFenceTest {
 
     @Test
     void concurrentFollowerReadsShareOneReadIndexRequestThatIsResentOnReconnect() {
-        node.become(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.REPLICA);
         ReadFence fence = new ReadFence(node, loop.eventLoop());
         fence.onOpen(link);
         CompletableFuture<Long> early = fence.request();
@@ -117,7 +117,7 @@ final class ReadFenceTest {
 
     @Test
     void followerReadWaitsUntilFollowerHasAppliedUpToTheLeadersReadIndex() {
-        node.become(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.REPLICA);
         ReadFence fence = new ReadFence(node, loop.eventLoop());
         fence.onOpen(link);
         CompletableFuture<Long> passed = fence.request();

@@ -81,7 +81,7 @@ public final class SteppedMemberLinks implements AutoCloseable {
     }
 
     private static LeaderTracker leadership(DataNode node) {
-        return Objects.requireNonNull(node.leadership());
+        return Objects.requireNonNull(node.leaderTracker());
     }
 
     /** Lets the test fail if a link queues more than this. A link is writable up to a quarter of it. */
@@ -94,8 +94,8 @@ public final class SteppedMemberLinks implements AutoCloseable {
         StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20));
         DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
         DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
-        node.joinCluster(new LeaderTracker("n" + nodes.size(), new SecureRandom()));
-        node.become(ReplicationRole.REPLICA);
+        node.setLeaderTracker(new LeaderTracker("n" + nodes.size(), new SecureRandom()));
+        node.changeRole(ReplicationRole.REPLICA);
         leadership(node).links().start(() -> new MemberLinks.Client() {
             @Override
             public boolean isEnabled() {
@@ -120,23 +120,23 @@ public final class SteppedMemberLinks implements AutoCloseable {
     public void elect(int leader) {
         for (DataNode each : nodes) {
             if (!each.isNonLeaderMember()) {
-                each.become(ReplicationRole.LOADING);
+                each.changeRole(ReplicationRole.LOADING);
                 leadership(each).links().asLeader().links().forEach(MemberLink::close);
-                each.become(ReplicationRole.REPLICA);
+                each.changeRole(ReplicationRole.REPLICA);
             }
             leadership(each).setLeader("n" + leader);
         }
-        nodes.get(leader).become(ReplicationRole.PRIMARY);
+        nodes.get(leader).changeRole(ReplicationRole.PRIMARY);
     }
 
     /** The leader resigns, finds no successor, and leads again without an election. */
     public void abortHandover(int leader) {
         DataNode node = nodes.get(leader);
-        node.become(ReplicationRole.LOADING);
+        node.changeRole(ReplicationRole.LOADING);
         leadership(node).links().asLeader().links().forEach(MemberLink::close);
         nodes.forEach(each -> leadership(each).markResigned("n" + leader));
-        node.become(ReplicationRole.REPLICA);
-        node.become(ReplicationRole.PRIMARY);
+        node.changeRole(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.PRIMARY);
     }
 
     /** Links members to the leader, and delivers everything. */

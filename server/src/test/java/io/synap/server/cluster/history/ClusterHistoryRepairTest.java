@@ -112,7 +112,7 @@ class ClusterHistoryRepairTest {
             SealedRoom room = new SealedRoom("room", leader);
             room.append(leader, 2);
             room.assertServedBy(redis(cluster, survivor, true));
-            cluster.member(survivor).persistence().snapshots().snapshotNow().join();
+            cluster.member(survivor).persistence().snapshots().requestSnapshot().join();
             List<String> inSnapshot = SealedRoom.files(data);
             room.append(leader, 2);
             room.remove(leader, 2);

@@ -68,7 +68,7 @@ class ClusterBadDiskTest {
     }
 
     private long term() {
-        return cluster.member(leader).replicatedLog().term();
+        return cluster.member(leader).replicatedLog().lastExecutionTerm();
     }
 
     @Test
@@ -160,7 +160,7 @@ class ClusterBadDiskTest {
         Objects.requireNonNull(cluster.node(leader).history().store())
                 .setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
         Eventually.until(() -> !cluster.node(leader).history().hasDiskSpace());
-        assertThat(cluster.node(leader).history().needsDiskSpace()).isFalse();
+        assertThat(cluster.node(leader).history().dependsOnDiskSpace()).isFalse();
         var _ = cluster.request(leader, "PUT", "/streams/room", "{'retention':{'memory_bytes':1}}")
                 .join();
         var _ = redis(leader, "XADD", "room", "*", "field", "value");

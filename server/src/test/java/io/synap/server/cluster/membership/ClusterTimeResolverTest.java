@@ -68,7 +68,7 @@ final class ClusterTimeResolverTest {
 
     @Test
     void newLeaderContinuesFromThePreviousLeadersTimeRatherThanItsOwnClock() throws IOException {
-        clock.follow(new ClusterTime(11 * HOUR, 0, 0), 0);
+        clock.followLeader(new ClusterTime(11 * HOUR, 0, 0), 0);
 
         learn("knows 9", "away");
 

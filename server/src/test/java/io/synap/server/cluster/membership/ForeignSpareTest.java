@@ -94,7 +94,7 @@ final class ForeignSpareTest {
             Eventually.until(() -> !present.instance().equals(led));
             assertThat(status().leader()).isEmpty();
             assertThat(RaftNode.hasRaftLog(
-                            Objects.requireNonNull(present.storage().storage()), group().id()))
+                            Objects.requireNonNull(present.storage().storage()), group().clusterIdText()))
                     .as("a voter could return from a full sync")
                     .isTrue();
             Logger logger =
@@ -160,13 +160,13 @@ final class ForeignSpareTest {
             // The joiner learns an applied index, and cannot catch up to it.
             try (TestServer former = startWithoutReplication()) {
                 write(former, 1, "missed");
-                Eventually.holds(() -> !group().spares("b").isEmpty());
+                Eventually.holds(() -> !group().fetchSpares("b").isEmpty());
             }
             recover(folder.resolve("b"));
             try (TestServer recovered = start("b", false, leader)) {
                 write(recovered, 1, "present");
                 Eventually.until(() -> joiner.storage().replicaOfState().isPrimary());
-                AppliedIndex applied = group().fetchStatus("b").appliedIndex();
+                AppliedIndex applied = group().fetchMemberStatus("b").appliedIndex();
                 assertThat(storedIndex("s"))
                         .isLessThanOrEqualTo(Objects.requireNonNull(applied).index());
                 awaitVote(folder.resolve("s"));
@@ -191,7 +191,7 @@ final class ForeignSpareTest {
         long own = storedIndex("s");
         assertThat(own).isGreaterThan(storedIndex("b"));
         try (TestServer _ = start("b", false, leader)) {
-            String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
+            String source = "127.0.0.1:" + group().fetchMemberStatus("b").replicationPort();
             ReplicaOfState replicaOf = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
             replicaOf.write(new DiskFileStore(), folder.resolve("s"));
             try (TestServer voter = start("s", false, leader, spare)) {
@@ -222,7 +222,7 @@ final class ForeignSpareTest {
         AtomicBoolean hasWarned = new AtomicBoolean();
         AppenderBase<ILoggingEvent> warnings = watch(logger, "entries that it had applied", hasWarned);
         try (TestServer _ = start("b", false, leader)) {
-            String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
+            String source = "127.0.0.1:" + group().fetchMemberStatus("b").replicationPort();
             ReplicaOfState replicaOf = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
             FullSyncReceiver.quarantine(files, folder.resolve("s"), replicaOf, Clock.systemUTC());
             try (TestServer _ = start("s", false, leader, spare)) {
@@ -273,13 +273,13 @@ final class ForeignSpareTest {
 
     private RaftGroupClient group() throws IOException {
         RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(leader)), null);
-        var _ = group.discover(ClusterMember.parse(leader));
+        var _ = group.discoverAndAdoptCluster(ClusterMember.parse(leader));
         return group;
     }
 
     private ClusterStatus status() {
         try {
-            return group().status();
+            return group().fetchClusterStatus();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -296,7 +296,7 @@ final class ForeignSpareTest {
         try (TestServer moved = start("s", false, leader, spare)) {
             // This takes several polls of the leader, each of which can promote the spare.
             Eventually.until(hasWarned::get);
-            assertThat(Objects.requireNonNull(moved.node().leadership()).hasLeaderContact())
+            assertThat(Objects.requireNonNull(moved.node().leaderTracker()).hasLeaderContact())
                     .as("it may serve local reads")
                     .isFalse();
             assertThat(moved.storage().replicaOfState().isPrimary())

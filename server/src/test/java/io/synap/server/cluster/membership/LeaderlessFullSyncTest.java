@@ -95,7 +95,7 @@ final class LeaderlessFullSyncTest {
         replicate("late");
         start(VOTER);
         DataNode voter = node(Objects.requireNonNull(running.get(VOTER)));
-        LeaderTracker tracker = Objects.requireNonNull(voter.leadership());
+        LeaderTracker tracker = Objects.requireNonNull(voter.leaderTracker());
         Eventually.until(() -> others.stream().anyMatch(tracker::isLeader));
         stop(others);
     }
@@ -103,9 +103,9 @@ final class LeaderlessFullSyncTest {
     private void replicate(String value) {
         TestServer leader = awaitLeader();
         assertThat(leader.redis("SET", "key", value)).isEqualTo("OK");
-        ShardSequenceVector written = node(leader).sequences();
+        ShardSequenceVector written = node(leader).resumableSequences();
         for (TestServer each : running.values()) {
-            Eventually.until(() -> written.isWithin(node(each).sequences()));
+            Eventually.until(() -> written.isWithin(node(each).resumableSequences()));
         }
     }
 

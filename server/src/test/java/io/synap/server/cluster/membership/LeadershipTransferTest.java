@@ -129,7 +129,7 @@ class LeadershipTransferTest {
         node(awaitLeader()).featureLevel().use(FeatureLevel.MAX, true);
         assertThat(call(awaitLeader(), "HSET hash field value")).isEqualTo("1");
         for (String name : followersOf(awaitLeader())) {
-            Objects.requireNonNull(node(name).leadership()).links().fence().join();
+            Objects.requireNonNull(node(name).leaderTracker()).links().fence().join();
             assertThat(node(name).engine().keyCount()).isOne();
         }
     }
@@ -217,9 +217,9 @@ class LeadershipTransferTest {
                 folder.resolve("replica"), "replication.follow=127.0.0.1:" + call(leader, "REPLCONF SYNAP-PORT"))) {
             Eventually.untilAskingRarely(
                     () -> replica.ask("GET /api/v1/replication").toString().matches(".*(secret|streaming).*"));
-            assertThat(replica.node().sequences().total()).isZero();
+            assertThat(replica.node().resumableSequences().total()).isZero();
         }
-        long committed = node(leader).sequences().total();
+        long committed = node(leader).resumableSequences().total();
         addAddress("spare");
         start("spare");
         Eventually.untilAskingRarely(() -> member("spare").storage().operations() >= committed);

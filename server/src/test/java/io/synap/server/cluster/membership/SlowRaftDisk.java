@@ -26,7 +26,7 @@ final class SlowRaftDisk implements AutoCloseable {
         };
         for (String member : members) {
             Object owner = cluster.member(member).instance();
-            for (String name : List.of("membership", "raftNode", "stateMachine", "directorySyncer")) {
+            for (String name : List.of("clusterComponents", "raftNode", "stateMachine", "directorySyncer")) {
                 owner = field(owner, name).get(owner);
             }
             field(owner, "nanoClock").set(owner, delayed);

@@ -68,7 +68,7 @@ class ReplicaHistoryTest {
     private void reseal() {
         DataNode node = primary.node();
         int shard = HashSlots.shardOf("room".getBytes(StandardCharsets.UTF_8));
-        ShardAccessor access = node.newAccess();
+        ShardAccessor access = node.newAccessor();
         Eventually.until(() -> node.history().sealer().reseal(shard, Long.MAX_VALUE, store(primary)::isStored, access));
         access.endBatch();
     }

@@ -15,7 +15,7 @@ public final class ShardSequenceJump {
 
     public static void to(long sequence, String key, DataNode node, OperationLog log) throws IOException {
         int shard = HashSlots.shardOf(key.getBytes(StandardCharsets.UTF_8));
-        var load = new ShardControlOperation.Load(sequence);
+        var load = new ShardControlOperation.LoadMigrationChunks(sequence);
         try (Arena arena = Arena.ofConfined()) {
             long operation =
                     arena.allocate(OperationCodec.encodedLengthMax(load)).address();

@@ -225,7 +225,7 @@ class ClusterWideCommandsTest {
 
     @Test
     void createTopicThatArrivesAfterItsOwnRetryDoesNotRecreateADeletedTopic() throws Exception {
-        Eventually.until(() -> groups.node(1).groups().othersAllow(FeatureLevel.SHARED_TOPICS));
+        Eventually.until(() -> groups.node(1).groups().otherGroupsSupportLevel(FeatureLevel.SHARED_TOPICS));
         sendTopicCreation(2);
         command(1, "topic.delete", "{'topic':'late'}");
 
@@ -536,10 +536,11 @@ class ClusterWideCommandsTest {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         AtomicInteger attempts = new AtomicInteger();
         for (int group = 1; group <= 2; group++) {
-            ((ShardGroupRpcClient) groups.node(group).groups().scatterGather()).onShards("moving", (_, _, _, _) -> {
-                attempts.incrementAndGet();
-                throw new SynapException(ErrorCode.SHARD_MOVING);
-            });
+            ((ShardGroupRpcClient) groups.node(group).groups().scatterGather())
+                    .registerShardHandler("moving", (_, _, _, _) -> {
+                        attempts.incrementAndGet();
+                        throw new SynapException(ErrorCode.SHARD_MOVING);
+                    });
         }
         var secondStep = rpc.startWithTimeout(2000, shards -> {
             for (int step = 1; step <= 2; step++) {

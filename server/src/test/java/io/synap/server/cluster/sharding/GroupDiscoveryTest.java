@@ -140,7 +140,7 @@ class GroupDiscoveryTest {
         Eventually.until(() -> first.node().groups().leader(2) != null);
         GroupDiscovery fourth = candidate("m4", "east");
         Eventually.untilAskingRarely(() -> outcome(fourth).equals("joins [m1, m2, m3, m4]"));
-        assertThat(first.node().groups().others()).containsExactly(2);
+        assertThat(first.node().groups().otherGroups()).containsExactly(2);
     }
 
     @Test
@@ -276,7 +276,7 @@ class GroupDiscoveryTest {
         CompletableFuture<String> whileUnlisted = new CompletableFuture<>();
         // The removal waits for the listeners of its write.
         node.records().onChange(_ -> {
-            if (node.groups().others().isEmpty() && !whileUnlisted.isDone()) {
+            if (node.groups().otherGroups().isEmpty() && !whileUnlisted.isDone()) {
                 whileUnlisted.complete(outcome(applicant));
             }
         });

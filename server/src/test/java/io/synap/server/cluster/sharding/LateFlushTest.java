@@ -40,7 +40,7 @@ class LateFlushTest {
             // A group with all shards would flush without an RPC.
             groups.move("{other}", 3);
             var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
-            rpc.on(FLUSH, _ -> {
+            rpc.registerHandler(FLUSH, _ -> {
                 groups.move("{far}", 2);
                 KeyspaceScatterGather.registerRpcHandlers(rpc);
                 throw new IOException("the shard moves before the next attempt");
@@ -52,7 +52,7 @@ class LateFlushTest {
     private static void assertLateFlushIsRefused(ShardGroupCluster groups) {
         var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
         List<byte[]> delayed = new CopyOnWriteArrayList<>();
-        rpc.on(FLUSH, request -> {
+        rpc.registerHandler(FLUSH, request -> {
             delayed.add(request.readAllBytes());
             throw new IOException("the test delays this attempt");
         });

@@ -84,7 +84,7 @@ public record MigrationProbe(TestServer server) {
     /** Takes the snapshots after which the released files are deleted. */
     public void snapshotTwice() {
         for (int i = 0; i < 2; i++) {
-            var _ = server.persistence().snapshots().snapshotNow().join();
+            var _ = server.persistence().snapshots().requestSnapshot().join();
         }
     }
 
@@ -106,7 +106,7 @@ public record MigrationProbe(TestServer server) {
     }
 
     private ShardGroupRpcServer rpcServer() {
-        return ((ClusterMemberRuntime) field(server.instance(), "membership")).shardGroupRpcServer();
+        return ((ClusterMemberRuntime) field(server.instance(), "clusterComponents")).shardGroupRpcServer();
     }
 
     private static Object field(Object owner, String name) {

@@ -121,7 +121,7 @@ final class MigrationTargetTest {
                 .setPlacement(SHARD, engine.shard(SHARD).placement(), leaving);
 
         assertThatThrownBy(() ->
-                        begin(false, MigrationTarget.takeOverPlacement(node).moves()))
+                        begin(false, MigrationTarget.takeOverPlacement(node).epoch()))
                 .hasMessageContaining("take-over");
         assertThat(engine.shard(SHARD).placement()).isEqualTo(leaving);
 
@@ -140,7 +140,7 @@ final class MigrationTargetTest {
 
     /** Begins the migration like an older version, which sends no heap size. */
     private void begin(boolean isLeaving, long moves) throws IOException, InterruptedException {
-        Body response = target.begin(input(out -> {
+        Body response = target.handleBegin(input(out -> {
             out.writeInt(SHARD);
             out.writeInt(2);
             out.writeLong(moves);
@@ -154,7 +154,7 @@ final class MigrationTargetTest {
 
     /** Sends the end of an empty image. */
     private void chunk(int then) throws IOException, InterruptedException {
-        Body response = target.receiveChunk(input(out -> {
+        Body response = target.handleChunk(input(out -> {
             out.writeInt(SHARD);
             out.writeLong(step);
             out.writeByte(then);

@@ -352,7 +352,7 @@ class RestoredGroupFenceTest {
     void restoredGroupRejectsWritesUntilItHasReachedEvenGroupsNewerThanItsBackup() throws IOException {
         restore(3, 3);
 
-        Eventually.until(() -> groups.node(1).groups().others().contains(3)
+        Eventually.until(() -> groups.node(1).groups().otherGroups().contains(3)
                 || groups.node(1).groups().servedShards() != 0);
         assertThat(groups.call(1, "SET", "{left}key", "lost")).asString().contains("TRYAGAIN", "restored");
         groups.start(3);

@@ -311,12 +311,12 @@ class ShardMigrationTest {
                     1,
                     "/command",
                     "{\"command\":\"queue.receive\",\"payload\":{\"queue\":\"{f1}jobs\",\"wait_ms\":20000}}"));
-            Eventually.until(() -> groups.node(1).waiters().count(shard) == 2);
+            Eventually.until(() -> groups.node(1).waiters().waiterCount(shard) == 2);
 
             groups.move("{f1}", 2);
 
             assertThat(resp.receive()).isEqualTo(new RespClient.ErrorReply(moved("{f1}jobs", 2)));
-            Eventually.until(() -> groups.node(2).waiters().count(shard) == 1);
+            Eventually.until(() -> groups.node(2).waiters().waiterCount(shard) == 1);
             groups.call(2, "QPUBLISH", "{f1}jobs", "found");
             assertThat(http.get()).contains("found");
         }
@@ -328,7 +328,7 @@ class ShardMigrationTest {
         try (RespClient client = groups.connect(1)) {
             client.send(command.split(" "));
             client.flush();
-            Eventually.until(() -> groups.node(1).waiters().count(TestCluster.shardOf("blocked")) == 1);
+            Eventually.until(() -> groups.node(1).waiters().waiterCount(TestCluster.shardOf("blocked")) == 1);
             groups.move("{blocked}", 2);
             assertThat(client.receive()).isEqualTo(new RespClient.ErrorReply(moved("{blocked}", 2)));
         } finally {

@@ -14,7 +14,7 @@ public final class ShardSizeGate {
 
     public ShardSizeGate(DataNode leader) {
         ShardMigrationCommitter committer = new ShardMigrationCommitter(leader);
-        ((ShardGroupRpcClient) leader.groups().scatterGather()).on(ShardSizeReport.REQUEST, _ -> {
+        ((ShardGroupRpcClient) leader.groups().scatterGather()).registerHandler(ShardSizeReport.REQUEST, _ -> {
             if (permits.getAndDecrement() <= 0) {
                 throw new IOException(REASON);
             }

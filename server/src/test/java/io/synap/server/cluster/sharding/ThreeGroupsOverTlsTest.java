@@ -212,7 +212,8 @@ class ThreeGroupsOverTlsTest {
         assertThat(groups.json(3, "GET", "/cluster/groups", "").findValues("feature_level"))
                 .extracting(JsonNode::asInt)
                 .containsExactly(FeatureLevel.MAX, FeatureLevel.MAX, FeatureLevel.MAX);
-        assertThat(groups.node(2).groups().othersAllow(FeatureLevel.MAX)).isTrue();
+        assertThat(groups.node(2).groups().otherGroupsSupportLevel(FeatureLevel.MAX))
+                .isTrue();
 
         try (ShardLeaderClient client = clients(2).leaderClient(3)) {
             byte[] status = ShardGroupRpcCodec.encode(ShardGroupStatus.fetch(client)::writeTo);
@@ -263,7 +264,7 @@ class ThreeGroupsOverTlsTest {
                 .contains("TLS with the group of", "tls.primary_ca")
                 .doesNotContain("General OpenSslEngine");
         groups.stop(4);
-        assertThat(groups.node(1).groups().others()).containsExactly(2, 3);
+        assertThat(groups.node(1).groups().otherGroups()).containsExactly(2, 3);
     }
 
     @Test

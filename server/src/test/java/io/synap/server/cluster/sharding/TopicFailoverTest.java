@@ -19,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 class TopicFailoverTest {
 
     @Test
-    void clientOfAFollowerCanPublishAndCommitOffsetsBeforeAndAfterLeaderFailover(@TempDir Path folder) throws Exception {
+    void clientOfAFollowerCanPublishAndCommitOffsetsBeforeAndAfterLeaderFailover(@TempDir Path folder)
+            throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
                 TestServer _ = cluster.addGroupWith("orders/1")) {
             String leader = cluster.leader();

@@ -207,8 +207,9 @@ class TopicRecoveryTest {
     /** Answers as a group whose disk has space only for removals. */
     @SuppressWarnings("unchecked")
     private void refuseCreations(int group) throws ReflectiveOperationException {
-        ShardGroupRpcServer server =
-                ((ClusterMemberRuntime) field(groups.member(group).instance(), "membership")).shardGroupRpcServer();
+        ShardGroupRpcServer server = ((ClusterMemberRuntime)
+                        field(groups.member(group).instance(), "clusterComponents"))
+                .shardGroupRpcServer();
         Map<String, RpcHandler> handlers = (Map<String, RpcHandler>) field(server, "handlers");
         RpcHandler real = Objects.requireNonNull(handlers.get("change topic parts"));
         handlers.put("change topic parts", request -> {

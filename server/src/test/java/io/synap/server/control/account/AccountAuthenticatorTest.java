@@ -117,12 +117,12 @@ final class AccountAuthenticatorTest {
             lab.user("anna", grants.toArray(PermissionGrant[]::new));
             lab.user("berta", grants.toArray(PermissionGrant[]::new));
             ClientIdentity anna = lab.login("anna");
-            assertThat(lab.accounts.newToken(anna, AccountFixture.HOME, "anna", grants, 60))
+            assertThat(lab.accounts.issueScopedToken(anna, AccountFixture.HOME, "anna", grants, 60))
                     .isNotEmpty();
-            assertThat(lab.accounts.newToken(anna, AccountFixture.HOME, "visitor", grants, 60))
+            assertThat(lab.accounts.issueScopedToken(anna, AccountFixture.HOME, "visitor", grants, 60))
                     .isNotEmpty();
             assertThat(AccountFixture.errorOf(
-                            () -> lab.accounts.newToken(anna, AccountFixture.HOME, "berta", grants, 60)))
+                            () -> lab.accounts.issueScopedToken(anna, AccountFixture.HOME, "berta", grants, 60)))
                     .isEqualTo(ErrorCode.NO_PERMISSION);
             assertThat(lab.tokenFor("berta", 60)).isNotEmpty();
         }
@@ -248,7 +248,7 @@ final class AccountAuthenticatorTest {
     void tokenIsInvalidatedWhenIssuingKeyExpires() {
         try (AccountFixture own = AccountFixture.withAdministrator()) {
             ClientIdentity key = own.accounts.bearer(own.key(List.of(grant("kv", "read")), 10), HOME);
-            String token = own.accounts.newToken(key, HOME, "visitor", List.of(grant("kv", "read")), 600);
+            String token = own.accounts.issueScopedToken(key, HOME, "visitor", List.of(grant("kv", "read")), 600);
             ClientIdentity visitor = own.accounts.bearer(token, HOME);
             assertThat(mayRead(visitor)).isTrue();
             own.clock.advance(Duration.ofSeconds(10));
@@ -317,10 +317,10 @@ final class AccountAuthenticatorTest {
     @Test
     void changingOwnPasswordRequiresCurrentPassword() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            assertThat(errorOf(
-                            () -> await(lab.accountWriter.setPassword(TEST, "root", "wrong horse", "another horse"))))
+            assertThat(errorOf(() -> await(
+                            lab.accountWriter.verifyAndSetPassword(TEST, "root", "wrong horse", "another horse"))))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
-            await(lab.accountWriter.setPassword(TEST, "root", PASSWORD, "another horse"));
+            await(lab.accountWriter.verifyAndSetPassword(TEST, "root", PASSWORD, "another horse"));
             assertThat(lab.login("root", "another horse").isValid()).isTrue();
         }
     }
@@ -331,7 +331,7 @@ final class AccountAuthenticatorTest {
             CompletableFuture<Void> queued = new CompletableFuture<>();
             var _ = lab.accounts.passwordVerifier().run(queued::join);
             // The old password is verified before the reset, and the next one is hashed after it.
-            CompletionStage<User> own = lab.accountWriter.setPassword(TEST, "root", PASSWORD, "another horse");
+            CompletionStage<User> own = lab.accountWriter.verifyAndSetPassword(TEST, "root", PASSWORD, "another horse");
             CompletionStage<User> reset = lab.accountWriter.setPassword(TEST, "root", "the reset horse");
             queued.complete(null);
 

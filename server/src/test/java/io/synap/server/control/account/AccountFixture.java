@@ -80,7 +80,7 @@ public final class AccountFixture implements AutoCloseable {
 
     /** As {@link #token}, valid for so many seconds. */
     public String tokenFor(String user, long seconds) {
-        return accounts.newToken(login("root"), HOME, user, granted("*"), seconds);
+        return accounts.issueScopedToken(login("root"), HOME, user, granted("*"), seconds);
     }
 
     /** Every action on the names that match, in all domains; on the server itself only for all names. */

@@ -33,7 +33,7 @@ final class JwtCodecTest {
     void sessionTokenGrantsTheUsersPermissionsUntilThePasswordChanges() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "writer");
-            String token = lab.accounts.newSession(lab.login("ann"), HOME, 60);
+            String token = lab.accounts.issueSessionToken(lab.login("ann"), HOME, 60);
             ClientIdentity ann = lab.accounts.bearer(token, HOME);
             assertThat(ann.user()).isEqualTo("ann");
             assertThat(mayWrite(ann)).isTrue();
@@ -49,10 +49,10 @@ final class JwtCodecTest {
             CreatedKey key = await(lab.accountWriter.createKey(
                     TEST, new NewKey("chat", "", List.of(grant("stream:room-*", "read")), List.of(), 0)));
             ClientIdentity backend = lab.accounts.bearer(key.secret(), HOME);
-            String token = lab.accounts.newToken(backend, HOME, "visitor 7", List.of(grant("*", "*")), 60);
+            String token = lab.accounts.issueScopedToken(backend, HOME, "visitor 7", List.of(grant("*", "*")), 60);
             ClientIdentity visitor = lab.accounts.bearer(token, HOME);
             assertThat(visitor.user()).isEqualTo("visitor 7");
-            assertThat(AccountAuthenticator.accountOf(visitor)).isEmpty();
+            assertThat(AccountAuthenticator.selfManagedAccountOf(visitor)).isEmpty();
             assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.READ))
                     .isTrue();
             assertThat(visitor.permissions().allowsAll(PermissionDomain.STREAM, Permission.READ))
@@ -60,7 +60,7 @@ final class JwtCodecTest {
             assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.WRITE))
                     .isFalse();
             assertThat(mayWrite(visitor)).isFalse();
-            assertThat(errorOf(() -> lab.accounts.newToken(visitor, HOME, "eve", List.of(grant("*", "*")), 60)))
+            assertThat(errorOf(() -> lab.accounts.issueScopedToken(visitor, HOME, "eve", List.of(grant("*", "*")), 60)))
                     .isEqualTo(ErrorCode.NO_PERMISSION);
             await(lab.accountWriter.removeKey(TEST, key.key().id()));
             assertThat(visitor.isValid()).isFalse();
@@ -74,9 +74,9 @@ final class JwtCodecTest {
             lab.user("anna", read);
             ClientIdentity anna = lab.login("anna");
             ClientIdentity own =
-                    lab.accounts.bearer(lab.accounts.newToken(anna, HOME, "anna", List.of(read), 60), HOME);
+                    lab.accounts.bearer(lab.accounts.issueScopedToken(anna, HOME, "anna", List.of(read), 60), HOME);
             ClientIdentity other =
-                    lab.accounts.bearer(lab.accounts.newToken(anna, HOME, "eve", List.of(read), 60), HOME);
+                    lab.accounts.bearer(lab.accounts.issueScopedToken(anna, HOME, "eve", List.of(read), 60), HOME);
             assertThat(mayWriteAs(own, "anna")).isTrue();
             assertThat(mayWriteAs(own, "eve")).isFalse();
             assertThat(mayWriteAs(other, "eve")).isFalse();
@@ -99,7 +99,7 @@ final class JwtCodecTest {
                     .isTrue();
             assertThat(visitor.permissions().allowsAny(PermissionDomain.KV, Permission.READ))
                     .isFalse();
-            assertThat(AccountAuthenticator.accountOf(visitor))
+            assertThat(AccountAuthenticator.selfManagedAccountOf(visitor))
                     .as("the user of the application is not ours")
                     .isEmpty();
             lab.clock.advance(Duration.ofSeconds(60 + 30));

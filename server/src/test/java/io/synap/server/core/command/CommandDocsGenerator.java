@@ -121,7 +121,7 @@ final class CommandDocsGenerator {
     private void append(CommandSpec command) {
         boolean hasRedisName = !command.redisName().isEmpty();
         boolean redisOnly =
-                hasRedisName && !command.isNamed() && command.routes().isEmpty();
+                hasRedisName && !command.isCallableByName() && command.routes().isEmpty();
         out.append("\n## %s\n\n%s\n\n"
                 .formatted(redisOnly ? command.redisName() : command.name(), escape(command.summary())));
         if (hasRedisName && !redisOnly) {
@@ -131,19 +131,21 @@ final class CommandDocsGenerator {
             out.append(command.routes().stream()
                     .map(CommandDocsGenerator::route)
                     .collect(joining(
-                            ", ", command.isNamed() ? "- Routes: " : "- Routes (not callable by name): ", "\n")));
+                            ", ",
+                            command.isCallableByName() ? "- Routes: " : "- Routes (not callable by name): ",
+                            "\n")));
         }
         out.append(
                         DISPATCHERS.contains(command.name())
                                 ? "- Permission and retry: as for the command that it executes\n"
                                 : "- Permission: %s\n- Retry: %s\n".formatted(permission(command), retry(command)))
-                .append(table("argument", command.arguments("")))
+                .append(table("argument", command.argumentsNotInPath("")))
                 .append(table("reply", command.resultSchema()));
         command.routes().forEach(route -> appendDifferences(command, route));
     }
 
     private void appendDifferences(CommandSpec command, CommandRoute route) {
-        FieldSchema arguments = command.arguments(route.template());
+        FieldSchema arguments = command.argumentsNotInPath(route.template());
         FieldSchema query = route.queryOf(command);
         FieldSchema body = route.requestOf(command);
         String tables =
@@ -170,13 +172,14 @@ final class CommandDocsGenerator {
         if (command.isForEveryone()) {
             return "any authenticated client";
         }
-        return command.needs().stream()
+        return command.requiredPermissions().stream()
                         .map(permission -> "`" + permission.text() + "`")
-                        .collect(joining(" and ")) + " on `" + command.domain().text() + "`";
+                        .collect(joining(" and "))
+                + " on `" + command.domain().text() + "`";
     }
 
     private static String retry(CommandSpec command) {
-        return switch (command.retry()) {
+        return switch (command.retrySafety()) {
             case FREELY -> "always";
             case IN_SESSION -> "in a session";
             case NEVER -> "not automatically";
@@ -185,7 +188,7 @@ final class CommandDocsGenerator {
 
     private String table(String heading, FieldSchema schema) {
         List<String> rows = new ArrayList<>();
-        Field value = schema.value();
+        Field value = schema.singleValue();
         if (value != null) {
             rows.add(row("(value)", value));
         } else if (heading.equals("reply") && !schema.typeName().isEmpty()) {

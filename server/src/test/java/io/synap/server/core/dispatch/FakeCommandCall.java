@@ -82,7 +82,7 @@ public final class FakeCommandCall implements CommandCall {
     }
 
     @Override
-    public void missed() {}
+    public void markMiss() {}
 
     @Override
     public void respondAbsent(String message) {}

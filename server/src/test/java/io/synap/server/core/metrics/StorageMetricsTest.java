@@ -102,7 +102,7 @@ final class StorageMetricsTest {
 
                 OperationBatch batch = new OperationBatch();
                 batch.add(new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("x")));
-                ShardAccessor access = node.newAccess();
+                ShardAccessor access = node.newAccessor();
                 access.write(batch.operation(0), ShardAccessor.noSink());
                 access.endBatch();
                 nodePersistence.log().requestSync();
@@ -111,7 +111,8 @@ final class StorageMetricsTest {
             } finally {
                 disk.release();
             }
-            SnapshotInfo snapshot = nodePersistence.snapshots().snapshotNow().get();
+            SnapshotInfo snapshot =
+                    nodePersistence.snapshots().requestSnapshot().get();
 
             Eventually.until(() -> value("log_bytes_written_total")
                             == (double) nodePersistence.log().written()
@@ -129,7 +130,7 @@ final class StorageMetricsTest {
                 throw new IllegalStateException("this snapshot shall fail");
             });
             for (int i = 0; i < 3; i++) {
-                assertThat(nodePersistence.snapshots().snapshotNow()).failsWithin(Duration.ofMinutes(1));
+                assertThat(nodePersistence.snapshots().requestSnapshot()).failsWithin(Duration.ofMinutes(1));
             }
             shows("snapshot_failures_total", 3);
             shows("storage_operations_total{operation=\"snapshot\",status=\"error\"}", 3);

@@ -34,7 +34,7 @@ final class BlockedClientRegistryTest {
             wait("w" + i, JOBS);
         }
         for (; messages < 1_000; messages++) {
-            waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
+            waiters.onDataReady(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
         }
         assertThat(loop).hasSize(BlockedClientRegistry.WOKEN_MAX);
         run();
@@ -52,7 +52,7 @@ final class BlockedClientRegistryTest {
         wait("last", JOBS);
         publish(JOBS, 5);
         assertThat(served).containsExactly("w1", "w3", "last");
-        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
+        assertThat(waiters.waiterCount(HashSlots.shardOf(JOBS))).isZero();
     }
 
     @Test
@@ -64,7 +64,7 @@ final class BlockedClientRegistryTest {
         assertThat(served).containsExactly("one", "two");
         publish(JOBS, 1);
         assertThat(served).containsExactly("one", "two", "three");
-        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
+        assertThat(waiters.waiterCount(HashSlots.shardOf(JOBS))).isZero();
     }
 
     @Test
@@ -72,7 +72,7 @@ final class BlockedClientRegistryTest {
         wait("one", JOBS);
         wait("two", JOBS);
         messages = 1;
-        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
+        waiters.onDataReady(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
         messages = 0;
         run();
         assertThat(served).isEmpty();
@@ -85,7 +85,7 @@ final class BlockedClientRegistryTest {
         BlockedClientRegistry.Waiter one = wait("one", JOBS);
         wait("two", JOBS);
         messages = 1;
-        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
+        waiters.onDataReady(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
         one.cancel();
         run();
         assertThat(served).containsExactly("two");
@@ -95,8 +95,8 @@ final class BlockedClientRegistryTest {
     void clientBlockedOnQueueIsNotWokenByAnotherQueueOrByStreamOfSameName() {
         wait("one", JOBS);
         messages = 1;
-        waiters.ready(HashSlots.shardOf(MAIL), 0, Kind.QUEUE, MAIL);
-        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
+        waiters.onDataReady(HashSlots.shardOf(MAIL), 0, Kind.QUEUE, MAIL);
+        waiters.onDataReady(HashSlots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
         assertThat(loop).isEmpty();
     }
 
@@ -106,8 +106,8 @@ final class BlockedClientRegistryTest {
         publish(MAIL, 2);
         publish(JOBS, 2);
         assertThat(served).containsExactly("both");
-        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
-        assertThat(waiters.count(HashSlots.shardOf(MAIL))).isZero();
+        assertThat(waiters.waiterCount(HashSlots.shardOf(JOBS))).isZero();
+        assertThat(waiters.waiterCount(HashSlots.shardOf(MAIL))).isZero();
     }
 
     @Test
@@ -115,7 +115,7 @@ final class BlockedClientRegistryTest {
         for (String name : List.of("one", "two")) {
             waiters.add(Kind.ROOM, List.of(JOBS), loop::add, () -> served.add(name));
         }
-        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
+        waiters.onDataReady(HashSlots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
         run();
         assertThat(served).containsExactly("one", "two");
     }
@@ -144,7 +144,7 @@ final class BlockedClientRegistryTest {
         assertThat(served).containsExactly("one", "two", "three", "one", "two");
         publish(JOBS, 1);
         assertThat(served.getLast()).isEqualTo("one");
-        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isEqualTo(2);
+        assertThat(waiters.waiterCount(HashSlots.shardOf(JOBS))).isEqualTo(2);
     }
 
     /** Registers a permanent waiter that moves to the end of the wait queue after each message. */
@@ -162,9 +162,9 @@ final class BlockedClientRegistryTest {
     @Test
     void memoryOfBlockedClientsIsCappedAndFreedWhenTheyStopWaiting() {
         assertThat(fill()).isGreaterThan(50);
-        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
+        assertThat(waiters.waiterCount(HashSlots.shardOf(JOBS))).isZero();
         BlockedClientRegistry.Waiter again = waiters.add(Kind.ROOM, MANY, loop::add, () -> false);
-        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isEqualTo(1_000);
+        assertThat(waiters.waiterCount(HashSlots.shardOf(JOBS))).isEqualTo(1_000);
         again.cancel();
     }
 
@@ -213,7 +213,7 @@ final class BlockedClientRegistryTest {
 
     private void publish(byte[] queue, int count) {
         messages += count;
-        waiters.ready(HashSlots.shardOf(queue), 0, Kind.QUEUE, queue);
+        waiters.onDataReady(HashSlots.shardOf(queue), 0, Kind.QUEUE, queue);
         run();
     }
 

@@ -34,7 +34,7 @@ final class IdempotentWriteStamperTest {
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
     private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
-    private final ShardAccessor access = node.newAccess();
+    private final ShardAccessor access = node.newAccessor();
 
     @AfterEach
     void close() {
@@ -76,7 +76,7 @@ final class IdempotentWriteStamperTest {
     /** Leaves no free memory in the budget. */
     private void fill() {
         budget.change(1, EvictionPolicy.NOEVICTION);
-        access.tick();
+        access.refreshClockAndBudget();
     }
 
     @Test

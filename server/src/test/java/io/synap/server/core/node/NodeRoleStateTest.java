@@ -81,8 +81,8 @@ final class NodeRoleStateTest {
     @Test
     void replicaRejectsWritesWithAnErrorThatNamesThePrimary() {
         DataNode node = node();
-        node.become(ReplicationRole.REPLICA);
-        ShardAccessor access = node.newAccess();
+        node.changeRole(ReplicationRole.REPLICA);
+        ShardAccessor access = node.newAccessor();
         assertThatThrownBy(() -> write(access, set("key", 1000)))
                 .isInstanceOfSatisfying(SynapException.class, refused -> {
                     assertThat(refused.code()).isEqualTo(ErrorCode.READ_ONLY);
@@ -97,15 +97,15 @@ final class NodeRoleStateTest {
     @Test
     void onlyThePrimaryDeletesExpiredKeys() {
         DataNode node = node();
-        write(node.newAccess(), set("key", 1000));
+        write(node.newAccessor(), set("key", 1000));
         clock.advance(Duration.ofSeconds(2));
         DataNode replica = node();
-        replica.become(ReplicationRole.REPLICA);
+        replica.changeRole(ReplicationRole.REPLICA);
         int shard = HashSlots.shardOf("key".getBytes(StandardCharsets.UTF_8));
-        assertThat(replica.newAccess().advance(shard, 10).applied()).isFalse();
+        assertThat(replica.newAccessor().expireDueItems(shard, 10).applied()).isFalse();
         assertThat(operations()).isEqualTo(1);
-        replica.become(ReplicationRole.PRIMARY);
-        assertThat(replica.newAccess().advance(shard, 10).applied()).isTrue();
+        replica.changeRole(ReplicationRole.PRIMARY);
+        assertThat(replica.newAccessor().expireDueItems(shard, 10).applied()).isTrue();
         assertThat(operations()).isEqualTo(2);
     }
 
@@ -117,7 +117,7 @@ final class NodeRoleStateTest {
             node.idleDetector.awaitActivity(TimeUnit.HOURS.toNanos(1));
         });
         Eventually.until(() -> sleeper.getState() == Thread.State.TIMED_WAITING);
-        node.newAccess().endBatch();
+        node.newAccessor().endBatch();
         assertThat(sleeper.join(Duration.ofSeconds(30))).isTrue();
     }
 
@@ -126,7 +126,7 @@ final class NodeRoleStateTest {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
             node.idleDetector.beginRound();
-            CompletableFuture.runAsync(() -> node.newAccess().endBatch()).join();
+            CompletableFuture.runAsync(() -> node.newAccessor().endBatch()).join();
             node.idleDetector.awaitActivity(TimeUnit.HOURS.toNanos(1));
         });
         assertThat(sleeper.join(Duration.ofSeconds(30))).isTrue();
@@ -135,7 +135,7 @@ final class NodeRoleStateTest {
     /** The sweeper reads the clock in each cycle, so the test counts clock reads to detect cycles. */
     @Test
     void replicaHidesExpiredKeysButDeletesThemOnlyAfterPromotion() {
-        write(node().newAccess(), set("key", 1000));
+        write(node().newAccessor(), set("key", 1000));
         AtomicInteger reads = new AtomicInteger();
         Clock counted = ((InstantSource) () -> {
                     reads.incrementAndGet();
@@ -143,18 +143,18 @@ final class NodeRoleStateTest {
                 })
                 .withZone(ZoneOffset.UTC);
         DataNode replica = new DataNode(engine, null, false, budget(0), counted, new SplittableRandom(1));
-        replica.become(ReplicationRole.REPLICA);
+        replica.changeRole(ReplicationRole.REPLICA);
         clock.advance(Duration.ofSeconds(2));
         try (ExpirySweeper expiry = new ExpirySweeper(replica, 1, 10)) {
             int before = reads.get();
             Eventually.until(() -> reads.get() > before + 100);
             NativeByteString key = new NativeByteString().set("key".getBytes(StandardCharsets.UTF_8));
-            ShardAccessor access = replica.newAccess();
+            ShardAccessor access = replica.newAccessor();
             assertThat(access.openEntry(key.address(), key.length())).isZero();
             access.close();
             assertThat(operations()).isEqualTo(1);
             assertThat(engine.keyCount()).isEqualTo(1);
-            replica.become(ReplicationRole.PRIMARY);
+            replica.changeRole(ReplicationRole.PRIMARY);
             Eventually.until(() -> expiry.expired() == 1);
         }
         assertThat(operations()).isEqualTo(2);
@@ -162,10 +162,10 @@ final class NodeRoleStateTest {
 
     @Test
     void replicaOverItsMemoryLimitRejectsWritesWithoutEvictingKeys() {
-        write(node().newAccess(), set("key", 1000));
+        write(node().newAccessor(), set("key", 1000));
         DataNode replica = new DataNode(engine, null, false, budget(1), clock, new SplittableRandom(1));
-        replica.become(ReplicationRole.REPLICA);
-        ShardAccessor access = replica.newAccess();
+        replica.changeRole(ReplicationRole.REPLICA);
+        ShardAccessor access = replica.newAccessor();
         assertThatThrownBy(() -> write(access, set("other", 1000))).isInstanceOf(SynapException.class);
         assertThatThrownBy(() -> access.admitEntry(1, 0, 0)).isInstanceOf(SynapException.class);
         assertThat(operations()).isEqualTo(1);
@@ -174,7 +174,7 @@ final class NodeRoleStateTest {
 
     @Test
     void promotionToPrimaryRestartsSessionTimeoutsOfConsumerGroupMembers() {
-        ShardAccessor access = node().newAccess();
+        ShardAccessor access = node().newAccessor();
         write(access, new TopicOperation.CreateTopic(Bytes.utf8("orders"), 4));
         write(
                 access,
@@ -182,28 +182,28 @@ final class NodeRoleStateTest {
                         GROUP, Source.TOPIC, Bytes.utf8("orders"), 4, Strategy.RANGE, SESSION_MILLIS));
         write(access, new TopicOperation.Join(GROUP, Bytes.utf8("a"), 0));
         DataNode replica = node();
-        replica.become(ReplicationRole.REPLICA);
+        replica.changeRole(ReplicationRole.REPLICA);
         clock.advance(Duration.ofDays(1));
-        replica.become(ReplicationRole.PRIMARY);
-        ShardAccessor promoted = replica.newAccess();
+        replica.changeRole(ReplicationRole.PRIMARY);
+        ShardAccessor promoted = replica.newAccessor();
         int shard = HashSlots.shardOf(GROUP.toArray());
-        assertThat(promoted.advance(shard, 10).applied()).isFalse();
+        assertThat(promoted.expireDueItems(shard, 10).applied()).isFalse();
         clock.advance(Duration.ofMillis(SESSION_MILLIS));
-        promoted.tick();
-        assertThat(promoted.advance(shard, 10).applied()).isTrue();
+        promoted.refreshClockAndBudget();
+        assertThat(promoted.expireDueItems(shard, 10).applied()).isTrue();
     }
 
     @Test
     void directTransitionFromPrimaryToReplicaIsRejected() {
         DataNode node = node();
-        node.become(ReplicationRole.LOADING);
+        node.changeRole(ReplicationRole.LOADING);
         assertThat(node.role()).isEqualTo(ReplicationRole.LOADING);
-        assertThatThrownBy(() -> node.become(ReplicationRole.PRIMARY)).isInstanceOf(IllegalStateException.class);
-        node.become(ReplicationRole.REPLICA);
-        node.become(ReplicationRole.LOADING);
-        node.become(ReplicationRole.REPLICA);
-        node.become(ReplicationRole.PRIMARY);
-        assertThatThrownBy(() -> node.become(ReplicationRole.REPLICA))
+        assertThatThrownBy(() -> node.changeRole(ReplicationRole.PRIMARY)).isInstanceOf(IllegalStateException.class);
+        node.changeRole(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.LOADING);
+        node.changeRole(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.PRIMARY);
+        assertThatThrownBy(() -> node.changeRole(ReplicationRole.REPLICA))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("a node cannot change from PRIMARY to REPLICA while it serves");
         assertThat(node.role()).isEqualTo(ReplicationRole.PRIMARY);
@@ -212,9 +212,9 @@ final class NodeRoleStateTest {
     @Test
     void roleChangeWaitsForShardLocks() throws InterruptedException {
         DataNode node = node();
-        node.become(ReplicationRole.PRIMARY);
+        node.changeRole(ReplicationRole.PRIMARY);
         engine.shard(5).lock();
-        Thread change = Thread.ofPlatform().start(() -> node.become(ReplicationRole.LOADING));
+        Thread change = Thread.ofPlatform().start(() -> node.changeRole(ReplicationRole.LOADING));
         try {
             assertThat(change.join(Duration.ofMillis(200))).isFalse();
             assertThat(node.role()).isEqualTo(ReplicationRole.PRIMARY);
@@ -232,10 +232,10 @@ final class NodeRoleStateTest {
         engine.shard(shard).lock();
         CompletableFuture<OperationOutcome> written;
         try {
-            written = CompletableFuture.supplyAsync(() -> write(node.newAccess(), set("key", 1_000)));
+            written = CompletableFuture.supplyAsync(() -> write(node.newAccessor(), set("key", 1_000)));
             // It is allowed to write now, and waits for the shard.
             assertThatThrownBy(() -> written.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
-            var _ = node.fault(new IllegalStateException("the member has left its cluster"));
+            var _ = node.failStop(new IllegalStateException("the member has left its cluster"));
         } finally {
             engine.shard(shard).unlock();
         }

@@ -42,7 +42,7 @@ final class ShardTransactionTest {
     private final Client client = new Client();
 
     private final class Client {
-        final ShardAccessor access = node.newAccess();
+        final ShardAccessor access = node.newAccessor();
         final KvService kv = new KvService(access);
         final NativeByteString key = new NativeByteString();
         final NativeByteString value = new NativeByteString();
@@ -99,9 +99,9 @@ final class ShardTransactionTest {
         Client script = new Client();
         script.access.begin(1L, true);
         ShardTransaction paused = script.access.pause();
-        client.access.coalesceWakeUpsOn(THREADS);
+        client.access.bindToEventLoop(THREADS);
 
-        assertThatNoException().isThrownBy(() -> client.access.adoptWrites(0));
+        assertThatNoException().isThrownBy(() -> client.access.holdReplyForShardWrites(0));
 
         script.access.resume(paused);
         script.access.commit();
@@ -111,8 +111,8 @@ final class ShardTransactionTest {
     void writeDoesNotInheritTheKeyspaceEventOfAPreviouslyRejectedWrite() {
         OperationWriter refused = new OperationWriter().begin(OperationType.SET, Bytes.utf8("a"));
         OperationWriter next = new OperationWriter().begin(OperationType.SET, Bytes.utf8("b"));
-        engine.fence(Long.numberOfTrailingZeros(shard("a")), true);
-        client.access.event(KeyspaceEventType.LPUSH);
+        engine.setFenced(Long.numberOfTrailingZeros(shard("a")), true);
+        client.access.setNextEventType(KeyspaceEventType.LPUSH);
         assertThatThrownBy(() -> client.access.write(refused.end(), ShardAccessor.noSink()))
                 .isInstanceOf(SynapException.class);
 
@@ -129,7 +129,7 @@ final class ShardTransactionTest {
         }
         long limit = engine.usedBytes();
         budget.change(limit, EvictionPolicy.ALLKEYS_LRU);
-        client.access.tick();
+        client.access.refreshClockAndBudget();
         client.access.begin(shard("a"));
         client.set("{a}large", 20_000);
         assertThat(engine.keyCount()).isEqualTo(101);
@@ -141,7 +141,7 @@ final class ShardTransactionTest {
     @Test
     void transactionThatHasAlreadyWrittenMayExceedMaxmemoryByABoundedAmount() {
         budget.change(10_000, EvictionPolicy.NOEVICTION);
-        client.access.tick();
+        client.access.refreshClockAndBudget();
         client.access.begin(-1L);
         assertThatThrownBy(() -> client.set("a", 20_000)).hasMessageContaining("memory");
         client.set("b", 10);
@@ -161,7 +161,7 @@ final class ShardTransactionTest {
         client.access.begin(shard("a"));
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 200; i++) {
-                        client.access.ensureTransactionCapacity(false);
+                        client.access.admitTransactionWrite(false);
                         client.set("a", 1 << 20);
                     }
                 })
@@ -172,12 +172,12 @@ final class ShardTransactionTest {
 
     @Test
     void primaryStepsDownOnlyAfterOpenTransactionCommitsEvenIfItSwitchedThreads() {
-        node.become(ReplicationRole.PRIMARY);
+        node.changeRole(ReplicationRole.PRIMARY);
         client.access.begin(shard("a"), true);
         client.add("a", 1);
         ShardTransaction paused = client.access.pause();
         CompletableFuture<Void> change =
-                CompletableFuture.runAsync(() -> node.become(ReplicationRole.LOADING), THREADS);
+                CompletableFuture.runAsync(() -> node.changeRole(ReplicationRole.LOADING), THREADS);
         CompletableFuture.runAsync(
                         () -> {
                             Client worker = new Client();
@@ -202,7 +202,7 @@ final class ShardTransactionTest {
         AtomicBoolean ended = new AtomicBoolean();
         CompletableFuture<Void> evicting = CompletableFuture.runAsync(
                 () -> {
-                    ShardAccessor access = node.newAccess();
+                    ShardAccessor access = node.newAccessor();
                     KeyEvictor evictor = new KeyEvictor(node, new SplittableRandom(1), new LongAdder());
                     while (!ended.get()) {
                         var _ = evictor.freeMemory(1, 0, 0, 0, access);

@@ -88,11 +88,11 @@ final class SystemRecordServiceTest {
         long version;
         try (Server server = Server.open(folder, files)) {
             join(server.records().put("user/ann", ONE, 0));
-            var _ = server.persistence().snapshots().snapshotNow().join();
+            var _ = server.persistence().snapshots().requestSnapshot().join();
             version = join(server.records().put("user/bob", TWO, 0));
             join(server.records().put("user/eve", TWO, 0));
             join(server.records().remove("user/eve", SystemRecordService.ANY_VERSION));
-            ShardAccessor access = server.node().newAccess();
+            ShardAccessor access = server.node().newAccessor();
             OperationBatch flush = new OperationBatch();
             flush.add(new KvOperation.Flush());
             access.batches().flushAll(flush.operation(0));

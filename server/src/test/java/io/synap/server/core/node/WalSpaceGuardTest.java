@@ -62,7 +62,7 @@ final class WalSpaceGuardTest {
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, files);
                 Closeable _ = files::release) {
-            ShardAccessor access = node(engine, persistence).newAccess();
+            ShardAccessor access = node(engine, persistence).newAccessor();
             OperationBatch batch = new OperationBatch();
             batch.add(new KvOperation.Append(Bytes.utf8("large"), Bytes.of(new byte[EXTERNAL_BYTES])));
             batch.add(new KvOperation.Append(Bytes.utf8("small"), Bytes.of(new byte[100])));
@@ -97,7 +97,7 @@ final class WalSpaceGuardTest {
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
             LateAttemptGuard guard = new DataNode(
                             engine, full, true, budget, Clock.systemUTC(), new SplittableRandom(1))
-                    .newAccess()
+                    .newAccessor()
                     .lateAttempts();
             IdempotencySequencer session = new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1);
 
@@ -113,7 +113,7 @@ final class WalSpaceGuardTest {
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, new DiskFileStore())) {
             DataNode node = node(engine, persistence);
-            ShardAccessor access = node.newAccess();
+            ShardAccessor access = node.newAccessor();
             OperationBatch batch = new OperationBatch();
             assertThat(access.hasLogSpace(100)).isTrue();
             for (int i = 0; i < OPERATIONS; i++) {
@@ -133,7 +133,7 @@ final class WalSpaceGuardTest {
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, new DiskFileStore())) {
             DataNode node = node(engine, persistence);
-            ShardAccessor access = node.newAccess();
+            ShardAccessor access = node.newAccessor();
             OperationBatch batch = new OperationBatch();
             batch.add(new KvOperation.Append(Bytes.utf8("key"), Bytes.EMPTY));
             assertThat(access.write(batch.operation(0), ShardAccessor.noSink()).number())

@@ -50,7 +50,7 @@ final class WriteAdmissionControlTest {
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, VALUE_BYTES_MAX));
     private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
     private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
-    private final ShardAccessor access = node.newAccess();
+    private final ShardAccessor access = node.newAccessor();
 
     @AfterEach
     void close() {
@@ -117,7 +117,7 @@ final class WriteAdmissionControlTest {
 
     private void bound(EvictionPolicy policy, long free) {
         budget.change(engine.usedBytes() + free, policy);
-        access.tick();
+        access.refreshClockAndBudget();
     }
 
     @Test
@@ -173,7 +173,7 @@ final class WriteAdmissionControlTest {
                         false,
                         10),
                 new SharedGroupOperation.CreateConsumer(ROOM, GROUP, Bytes.utf8("consumer"), 10),
-                new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()),
+                new QueueOperation.Configure(QUEUE, QueueOperation.ConfigureMode.CREATE, Map.of()),
                 new TopicOperation.CreateTopic(ROOM, 4),
                 new TopicOperation.CreateGroup(
                         GROUP, TopicOperation.Source.TOPIC, ROOM, 4, TopicOperation.Strategy.RANGE, 60_000));
@@ -187,7 +187,7 @@ final class WriteAdmissionControlTest {
     void duplicateGroupCreationReportsGroupExistsEvenWhenMemoryIsFull() {
         TopicService topics = new TopicService(access, new TopicLimits(64, 200, 40, 5));
         topics.createTopic(ROOM, 1, new Settings(null, null, null, null));
-        Runnable create = () -> topics.groups()
+        Runnable create = () -> topics.consumerGroups()
                 .create(GROUP, TopicOperation.Source.TOPIC, ROOM, 0, TopicOperation.Strategy.RANGE, 60_000);
         create.run();
         fill(EvictionPolicy.NOEVICTION, 0);
@@ -203,7 +203,7 @@ final class WriteAdmissionControlTest {
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         int held = HashSlots.shardOf(Bytes.utf8("big").toArray());
         assertThat(HashSlots.shardOf(Bytes.utf8("x").toArray())).isNotEqualTo(held);
-        ShardAccessor script = node.newAccess();
+        ShardAccessor script = node.newAccessor();
         script.begin(1L << held);
         ShardTransaction paused = script.pause();
         try {
@@ -228,7 +228,7 @@ final class WriteAdmissionControlTest {
         assertThat(write(new KvOperation.Append(Bytes.utf8("big"), zeros(1)))).isNull();
         long key = access.scratch(3);
         RawMemory.copy(Bytes.utf8("big").toArray(), 0, key, 3);
-        long entry = access.peekEntry(key, 3);
+        long entry = access.openEntryWithoutTouch(key, 3);
         try {
             assertThat(KeyValueEntry.valueLength(entry)).isEqualTo(BIG + 60_001);
         } finally {
@@ -243,7 +243,7 @@ final class WriteAdmissionControlTest {
         }
         long half = engine.usedBytes() / 2;
         budget.change(half, EvictionPolicy.ALLKEYS_LRU);
-        access.tick();
+        access.refreshClockAndBudget();
         assertThat(write(set("k1", 100))).isNull();
         assertThat(node.evictedKeys()).isBetween(400L, 501L);
         assertThat(write(set("k1", 100))).isNull();
@@ -255,7 +255,7 @@ final class WriteAdmissionControlTest {
     void queueOrStreamThatDropsItsOldestEntriesStillAcceptsWritesAtMaxmemory() {
         write(new QueueOperation.Configure(
                 QUEUE,
-                QueueOperation.Mode.CREATE,
+                QueueOperation.ConfigureMode.CREATE,
                 Map.of(QueueSetting.MAX_DEPTH, 10L, QueueSetting.OVERFLOW, 1L, QueueSetting.DEAD_LETTERS_MAX, 0L)));
         write(new StreamOperation.Configure(ROOM, StreamOperation.Mode.CREATE, new Settings(10L, null, null, null)));
         for (int i = 0; i < 20; i++) {
@@ -273,23 +273,23 @@ final class WriteAdmissionControlTest {
 
     @Test
     void publishingStopsEvictingKeysOnceQueuesReachTheirShareOfMaxmemory() {
-        write(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
+        write(new QueueOperation.Configure(QUEUE, QueueOperation.ConfigureMode.CREATE, Map.of()));
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         budget.setMessagingPercentMax(50);
-        access.tick();
+        access.refreshClockAndBudget();
         int published = 0;
         while (write(publish(1000)) == null) {
             published++;
-            access.tick();
+            access.refreshClockAndBudget();
         }
         assertThat(published).isBetween(200, 350);
         assertThat(engine.nonKeyBytes()).isBetween(budget.maxBytes() / 2 - 2000, budget.maxBytes() / 2);
         assertThat(write(set("x", 1000))).isNull();
         budget.setMessagingPercentMax(100);
-        access.tick();
+        access.refreshClockAndBudget();
         while (write(publish(1000)) == null) {
             published++;
-            access.tick();
+            access.refreshClockAndBudget();
         }
         // Together the last ones are smaller than a message.
         assertThat(engine.keyCount()).isLessThan(10);

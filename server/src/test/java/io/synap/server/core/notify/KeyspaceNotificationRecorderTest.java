@@ -19,9 +19,9 @@ final class KeyspaceNotificationRecorderTest {
                 KeyspaceNotificationCollector published = new KeyspaceNotificationCollector(server.node());
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("CONFIG", "SET", "notify-keyspace-events", "E$m");
-            ShardAccessor access = server.node().newAccess();
+            ShardAccessor access = server.node().newAccessor();
             NativeByteString key = new NativeByteString().set("a");
-            access.tick();
+            access.refreshClockAndBudget();
             access.markReadsOldValue();
 
             access.beginCommand();

@@ -120,7 +120,7 @@ class NotificationsAfterFsyncTest {
             try {
                 client.send("MULTI\r\nPUBLISH news 1\r\nSET a 1\r\nEXEC\r\nPUBLISH news 2\r\nSET end 1\r\n");
                 awaitKeys(server, 2);
-                assertThat(server.pubSub().deliveries()).isZero();
+                assertThat(server.pubSub().deliveryCount()).isZero();
                 assertThat(subscriber.call("PING")).contains("pong");
             } finally {
                 disk.release();

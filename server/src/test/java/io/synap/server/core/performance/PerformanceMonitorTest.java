@@ -61,12 +61,13 @@ class PerformanceMonitorTest {
     private void pass(int steps, int cpuPercent, int loopPercent) {
         for (int step = 0; step < steps; step++) {
             server.pass(cpuPercent, loopPercent);
-            monitor.sample();
+            monitor.recordSample();
         }
     }
 
     private HistogramSnapshot record(String type, String name, Map<String, String> labels, Double... values) {
-        return monitor.custom().record(new CustomMetrics.Change(name, type, "", List.of(), labels, List.of(values)));
+        return monitor.customMetrics()
+                .record(new CustomMetrics.Change(name, type, "", List.of(), labels, List.of(values)));
     }
 
     @Test
@@ -185,7 +186,7 @@ class PerformanceMonitorTest {
         record("counter", "orders_total", Map.of(), 3.0);
         assertThat(monitor.metrics()).extracting(Metric::summary).contains("orders_total has grown by 3");
 
-        assertThat(monitor.custom().delete("orders_total")).isTrue();
+        assertThat(monitor.customMetrics().delete("orders_total")).isTrue();
         record("counter", "orders_total", Map.of(), 2.0);
         assertThat(monitor.metrics()).extracting(Metric::summary).contains("orders_total has grown by 2");
     }
@@ -205,7 +206,7 @@ class PerformanceMonitorTest {
                         "not le", () -> record("histogram", "size", Map.of("le", "1"), 1.0),
                         "one line", () -> record("gauge", "load", Map.of("a", "\ud800"), 1.0))
                 .forEach((reason, wrong) -> assertThatThrownBy(wrong::run).hasMessageContaining(reason));
-        assertThat(monitor.custom().all())
+        assertThat(monitor.customMetrics().all())
                 .extracting(CustomMetrics.Metric::name)
                 .containsExactly("load");
     }
@@ -218,7 +219,7 @@ class PerformanceMonitorTest {
         assertThat(record("counter", "visits_total", Map.of("user", "u1", "shop", ""), 1.0)
                         .sum())
                 .isEqualTo(2);
-        assertThat(monitor.custom().delete("visits_total")).isTrue();
+        assertThat(monitor.customMetrics().delete("visits_total")).isTrue();
         assertThat(record("gauge", "load", Map.of(), 1.0).sum()).isOne();
     }
 
@@ -227,7 +228,7 @@ class PerformanceMonitorTest {
         record("gauge", "load", Map.of("host", "<script>{}"), 1.0);
         pass(2, 1, 1);
 
-        assertThat(json(monitor.page()).asText())
+        assertThat(json(monitor.htmlReport()).asText())
                 .contains("host=&lt;script&gt;{}", "<polyline")
                 .doesNotContain("<script");
     }

@@ -72,7 +72,7 @@ class PerformanceTest {
                 .isEmpty());
         JsonNode before = done("GET " + PATH + "/baselines");
         assertThat(done("GET " + PATH).findValuesAsText("operation")).contains("kv.set", "PUT /api/v1/kv/{key}");
-        assertThat(server.extensions().isUsed()).isFalse();
+        assertThat(server.extensions().isRuntimeCreated()).isFalse();
         server.close();
 
         server = TestServer.of(SynapServer.start(config()));

@@ -91,7 +91,7 @@ final class EffectivePermissionsTest {
     void wildcardGrantCannotWriteInternalLogStreamsOrReadThoseHoldingSecrets(
             String ofOwner, String ofKey, Permission permission, String room, boolean allowed) {
         EffectivePermissions key = EffectivePermissions.of(List.of(PermissionGrant.of(ofKey, List.of("*"))), "ann")
-                .within(EffectivePermissions.of(List.of(PermissionGrant.of(ofOwner, List.of("*"))), "ann"))
+                .intersectedWith(EffectivePermissions.of(List.of(PermissionGrant.of(ofOwner, List.of("*"))), "ann"))
                 .withInternalNamesProtected(EffectivePermissions.AUDIT_PREFIX);
         assertThat(key.allows(PermissionDomain.STREAM, permission, room.getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo(allowed);

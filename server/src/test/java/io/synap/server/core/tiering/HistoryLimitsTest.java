@@ -107,7 +107,7 @@ class HistoryLimitsTest {
                 new HistoryServer(data, "memory.max=" + memoryMax, "persistence.history.read_timeout_millis=600000")) {
             server.rooms().create("r", RoomSettings.unchanged(), memoryBytes);
             CompletableFuture<Void> disk = new CompletableFuture<>();
-            server.store().onWritten(disk::join);
+            server.store().addWriteProgressListener(disk::join);
             FutureTask<Boolean> appends = new FutureTask<>(() -> {
                 for (int i = 0; i < 48 * EVENTS_PER_MB; i++) {
                     assertThat(server.redis.call("XADD", "r", "*", "v", value(i)))
@@ -119,7 +119,7 @@ class HistoryLimitsTest {
 
             try {
                 NodeHistory history = server.node().history();
-                Eventually.until(() -> appends.isDone() || (!history.canSeal() && history.waits() > 1));
+                Eventually.until(() -> appends.isDone() || (!history.canSeal() && history.throttledWriteCount() > 1));
                 assertThat(appends).isNotDone();
                 assertThat(server.store().unwrittenBytes()).isLessThan(17 * MB);
             } finally {
@@ -139,7 +139,7 @@ class HistoryLimitsTest {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             NodeHistory history = server.node().history();
             CompletableFuture<Void> disk = new CompletableFuture<>();
-            server.store().onWritten(disk::join);
+            server.store().addWriteProgressListener(disk::join);
             FutureTask<Boolean> transactions = new FutureTask<>(() -> {
                 for (int i = 0; !disk.isDone(); i++) {
                     server.redis.call("MULTI");
@@ -152,7 +152,8 @@ class HistoryLimitsTest {
             Thread.ofPlatform().start(transactions);
 
             try {
-                Eventually.until(() -> transactions.isDone() || (!history.canSeal() && history.waits() > 1));
+                Eventually.until(
+                        () -> transactions.isDone() || (!history.canSeal() && history.throttledWriteCount() > 1));
             } finally {
                 disk.complete(null);
             }
@@ -174,7 +175,7 @@ class HistoryLimitsTest {
             subscriber.call("SUBSCRIBE", "news");
             NodeHistory history = server.node().history();
             CompletableFuture<Void> disk = new CompletableFuture<>();
-            server.store().onWritten(disk::join);
+            server.store().addWriteProgressListener(disk::join);
             FutureTask<Boolean> appends = new FutureTask<>(() -> {
                 while (!disk.isDone()) {
                     server.redis.call("XADD", "r", "*", "v", value(0));
@@ -184,7 +185,7 @@ class HistoryLimitsTest {
             Thread.ofPlatform().start(appends);
 
             try {
-                Eventually.until(() -> !history.canSeal() && history.waits() > 1);
+                Eventually.until(() -> !history.canSeal() && history.throttledWriteCount() > 1);
                 scripts.send(
                         "EVAL", "redis.call('PUBLISH', 'news', 'once') " + SCRIPT, "1", "r", "*", value(0).repeat(32));
                 scripts.flush();
@@ -207,7 +208,7 @@ class HistoryLimitsTest {
                 data, "memory.max=16mb", "memory.policy=noeviction", "persistence.history.read_timeout_millis=1")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             CompletableFuture<Void> disk = new CompletableFuture<>();
-            server.store().onWritten(disk::join);
+            server.store().addWriteProgressListener(disk::join);
             int count = 0;
             try {
                 Object reply = server.append("r", count);

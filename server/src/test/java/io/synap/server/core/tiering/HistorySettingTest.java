@@ -171,7 +171,7 @@ class HistorySettingTest {
             assertThat(server.redis.call("XDEL", "r", "0-1")).isEqualTo(1L);
 
             try (var _ = new SealingThread(server.node(), server.store(), -1000)) {
-                Eventually.until(() -> !server.store().unavailable().isEmpty());
+                Eventually.until(() -> !server.store().missingOrDamagedFiles().isEmpty());
             }
 
             assertThat(server.redis.call("XRANGE", "r", "1", "1"))

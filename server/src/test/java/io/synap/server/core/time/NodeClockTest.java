@@ -72,7 +72,7 @@ final class NodeClockTest {
 
     private static void assertTime(NodeClock clock, long now, long wallAhead) {
         // In this order: a sleep is noticed by the wall clock.
-        assertThat(clock.wallAheadMillis()).isEqualTo(wallAhead);
+        assertThat(clock.currentClientOffsetMillis()).isEqualTo(wallAhead);
         assertThat(clock.now()).isEqualTo(now);
     }
 
@@ -159,26 +159,26 @@ final class NodeClockTest {
         other.awake += 70_000;
         NodeClock first = member(machine, PersistedClock.NONE);
         NodeClock second = member(other, PersistedClock.NONE);
-        first.lead(0);
-        second.follow(first.clusterTime(), 0);
+        first.becomeLeader(0);
+        second.followLeader(first.clusterTime(), 0);
         assertTime(second, NOON, 0);
         assertThat(second.aheadOfClusterMillis()).isEqualTo(ahead);
 
         // A follower keeps the common clock, and the next leader lets it approach its own.
         pass(20_000, machine, first, other, second);
         assertTime(second, NOON + 20_000, 0);
-        second.lead(NOON + 20_005);
+        second.becomeLeader(NOON + 20_005);
         pass(20_000, machine, first, other, second);
         assertThat(second.now()).isEqualTo(NOON + 40_005);
-        assertThat(second.wallAheadMillis()).isEqualTo(ahead > 0 ? 2_000 : -2_000);
-        assertThat(second.wall().millis()).isEqualTo(second.now() + second.wallAheadMillis());
-        first.follow(second.clusterTime(), 0);
+        assertThat(second.currentClientOffsetMillis()).isEqualTo(ahead > 0 ? 2_000 : -2_000);
+        assertThat(second.clientClock().millis()).isEqualTo(second.now() + second.currentClientOffsetMillis());
+        first.followLeader(second.clusterTime(), 0);
         pass(20_000, machine, first, other, second);
-        assertThat(first.wallAheadMillis()).isEqualTo(second.wallAheadMillis());
+        assertThat(first.currentClientOffsetMillis()).isEqualTo(second.currentClientOffsetMillis());
         pass(10 * HOUR, machine, first, other, second);
-        assertThat(second.wall().millis()).isEqualTo(other.wall);
+        assertThat(second.clientClock().millis()).isEqualTo(other.wall);
         assertThat(second.aheadOfClusterMillis()).isZero();
-        assertThat(first.wall().millis()).isCloseTo(other.wall, within(5L));
+        assertThat(first.clientClock().millis()).isCloseTo(other.wall, within(5L));
     }
 
     @ParameterizedTest
@@ -188,9 +188,9 @@ final class NodeClockTest {
         other.wall += skew;
         NodeClock first = member(machine, PersistedClock.NONE);
         NodeClock second = member(other, PersistedClock.NONE);
-        first.lead(0);
-        second.follow(first.clusterTime(), 0);
-        second.lead(0);
+        first.becomeLeader(0);
+        second.followLeader(first.clusterTime(), 0);
+        second.becomeLeader(0);
         pass(20_000, machine, first, other, second);
         assertTime(second, NOON + 20_000, 0);
         assertTime(member(other, other.kept), NOON + 20_000, 0);
@@ -199,7 +199,7 @@ final class NodeClockTest {
     @Test
     void clusterTimeSurvivesARestart() {
         NodeClock first = member(machine, PersistedClock.NONE);
-        first.follow(new ClusterTime(NOON - HOUR, 0, 7_000), 0);
+        first.followLeader(new ClusterTime(NOON - HOUR, 0, 7_000), 0);
         first.checkAndPersist();
         machine.wall += 9 * HOUR;
         assertTime(member(machine, machine.kept), NOON - HOUR, 7_000);
@@ -208,7 +208,7 @@ final class NodeClockTest {
     @Test
     void clusterTimeIsFlaggedAsEstimateAfterRebootUntilSyncedWithLeader() {
         NodeClock before = member(machine, PersistedClock.NONE);
-        before.lead(0);
+        before.becomeLeader(0);
         before.checkAndPersist();
         assertThat(member(machine, machine.kept).clusterTime().estimated()).isFalse();
 
@@ -217,12 +217,12 @@ final class NodeClockTest {
         NodeClock again = member(machine, machine.kept);
         assertThat(again.clusterTime().estimated()).as("after another start").isTrue();
 
-        again.follow(new ClusterTime(NOON + 5 * HOUR, 0, 0, true), 0);
+        again.followLeader(new ClusterTime(NOON + 5 * HOUR, 0, 0, true), 0);
         assertThat(again.clusterTime())
                 .as("after the guess of a leader")
                 .isEqualTo(new ClusterTime(NOON + HOUR, 0, 0, true));
 
-        again.follow(new ClusterTime(NOON + HOUR, 0, 0), 0);
+        again.followLeader(new ClusterTime(NOON + HOUR, 0, 0), 0);
         again.checkAndPersist();
         assertThat(member(machine, machine.kept).clusterTime().estimated()).isFalse();
     }
@@ -230,11 +230,11 @@ final class NodeClockTest {
     @Test
     void followerCompensatesForNetworkDelayWhenSyncingItsClockToTheLeader() {
         NodeClock first = member(machine, PersistedClock.NONE);
-        first.follow(new ClusterTime(NOON - 50, 0, 0), 100);
+        first.followLeader(new ClusterTime(NOON - 50, 0, 0), 100);
         assertTime(first, NOON, 0);
-        first.follow(new ClusterTime(NOON - 500, 0, 0), 100);
+        first.followLeader(new ClusterTime(NOON - 500, 0, 0), 100);
         assertTime(first, NOON - 400, 0);
-        first.follow(new ClusterTime(NOON + 500, 0, 0), 100);
+        first.followLeader(new ClusterTime(NOON + 500, 0, 0), 100);
         assertTime(first, NOON + 500, 0);
     }
 
@@ -242,7 +242,7 @@ final class NodeClockTest {
     void leaderAdoptsNewWallTimeImmediatelyWhenSystemClockJumpsFrom1970ToPresent() {
         machine.wall = 60_000;
         NodeClock first = member(machine, PersistedClock.NONE);
-        first.lead(0);
+        first.becomeLeader(0);
         machine.wall = NOON;
         machine.awake += 10;
         first.checkAndPersist();

@@ -31,7 +31,7 @@ class MemberSessionTest {
 
     private MemberSessionClient start(String name) {
         MemberSessionClient client = new MemberSessionClient(name, () -> nanos, () -> --incarnations);
-        client.useHttp((_, heartbeat) -> {
+        client.setHttpTransport((_, heartbeat) -> {
             sent.add(heartbeat);
             return partitioned
                     ? CompletableFuture.failedFuture(new IOException("timeout"))
@@ -208,7 +208,7 @@ class MemberSessionTest {
 
     @Test
     void upgradedClusterRefusesToForwardRequestsToALeaderWithoutFencingSupport() {
-        member.useHttp((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
+        member.setHttpTransport((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
 
         assertThat(member.requestTicket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
         assertThat(member.requestTicket(LEADER, 1, true)).isCompletedExceptionally();
@@ -226,7 +226,7 @@ class MemberSessionTest {
     @Test
     void pendingRequestToLeaderForFencingTokenFailsWhenLeaderChanges() {
         CompletableFuture<Long> response = new CompletableFuture<>();
-        member.useHttp((_, _) -> response);
+        member.setHttpTransport((_, _) -> response);
         CompletableFuture<Ticket> waiting = ticket(member);
         member.leaderChanged(LEADER.group(), LEADER.name());
         member.leaderChanged(LEADER.group() + 1, "m2");

@@ -157,7 +157,7 @@ final class ProtoArgumentParserTest {
         // The library refuses to write deeply nested values, so the test adds the outer levels itself.
         ByteString entry = field(1, ByteString.copyFromUtf8("x")).concat(field(2, value));
         byte[] frame = field(1, field(3, entry)).toByteArray();
-        return ProtoFrame.read(frame).requests().getFirst().payload().any("x");
+        return ProtoFrame.read(frame).requests().getFirst().payload().requireNode("x");
     }
 
     private static ByteString nested(int levels) {

@@ -55,7 +55,7 @@ final class ProtoResultEncoderTest {
             List<JsonNode> expected = new ArrayList<>();
             for (int answers = random.nextInt(3); answers >= 0; answers--) {
                 JsonNode value = values.next();
-                values.write(out.begin(expected.size() * 100_000L), value);
+                values.write(out.beginResponse(expected.size() * 100_000L), value);
                 send();
                 expected.add(value);
             }
@@ -97,8 +97,8 @@ final class ProtoResultEncoderTest {
 
     @Test
     void errorReplacesPartialOutputWithCodeAndMessage() {
-        out.begin(1).beginObject().name("half");
-        out.fail(7, ErrorCode.KEY_TOO_LARGE, "the key is too long");
+        out.beginResponse(1).beginObject().name("half");
+        out.replaceWithError(7, ErrorCode.KEY_TOO_LARGE, "the key is too long");
         send();
         Answer answer = sent().getMessages(0).getAnswer();
         assertThat(answer)
@@ -112,7 +112,12 @@ final class ProtoResultEncoderTest {
     @Test
     void responseDecodesCorrectlyWhenALargeValueBypassesTheEncoderBuffer() {
         byte[] large = new byte[100_000];
-        out.begin(3).beginObject().name("before").number(1).name("inner").beginObject();
+        out.beginResponse(3)
+                .beginObject()
+                .name("before")
+                .number(1)
+                .name("inner")
+                .beginObject();
         out.name("value")
                 .reserveGap(false, large.length)
                 .name("list")
@@ -120,9 +125,9 @@ final class ProtoResultEncoderTest {
                 .number(2)
                 .endArray();
         out.endObject().name("behind").text("x").endObject();
-        out.copyBefore(frame);
+        out.copyBeforeGap(frame);
         frame.writeBytes(large);
-        out.copyAfter(frame);
+        out.copyAfterGap(frame);
         JsonNode read = RandomValues.tree(sent().getMessages(0).getAnswer().getPayload());
         assertThat(read.toString())
                 .isEqualTo("{\"before\":1,\"inner\":{\"value\":\""
@@ -131,7 +136,7 @@ final class ProtoResultEncoderTest {
 
     @Test
     void truncatingOutputToAnEarlierSizeDiscardsElementsWrittenSince() {
-        out.begin(1).beginObject().name("keys").beginArray().text("kept");
+        out.beginResponse(1).beginObject().name("keys").beginArray().text("kept");
         int size = out.size();
         out.beginObject().name("a").text("b".repeat(300)).endObject();
         out.truncate(size);
@@ -142,7 +147,7 @@ final class ProtoResultEncoderTest {
     @Test
     void fieldWithBinaryValueKeepsItsNameInsteadOfGettingABase64Suffix() {
         NativeByteString bytes = new NativeByteString().set(new byte[] {(byte) 0xff, 0});
-        out.begin(1).beginObject();
+        out.beginResponse(1).beginObject();
         ValueJsonCodec.writeField(out, "value", bytes.address(), bytes.length());
         ValueJsonCodec.writeKey(out, bytes);
         out.endObject();
@@ -152,14 +157,14 @@ final class ProtoResultEncoderTest {
     @Test
     void storedJsonIsPassedThroughVerbatim() {
         NativeByteString text = new NativeByteString().set("{\"a\": 1.50}");
-        ValueJsonCodec.writeAsJson(out.begin(1), text.address(), text.length());
+        ValueJsonCodec.writeAsJson(out.beginResponse(1), text.address(), text.length());
         assertThat(answered().getJson()).isEqualTo("{\"a\": 1.50}");
     }
 
     @Test
     void bytesAppendedToANonEmptyArrayAreEncodedAsNumbers() {
         NativeByteString bytes = new NativeByteString().set("ab".getBytes(StandardCharsets.UTF_8));
-        out.begin(1).beginArray().number(1);
+        out.beginResponse(1).beginArray().number(1);
         out.octets(bytes.address(), 2);
         out.endArray();
         assertThat(RandomValues.tree(answered()).toString()).isEqualTo("[1,97,98]");

@@ -78,7 +78,7 @@ final class RoomAuditLogTest {
         assertThat(engine.usedBytes()).isPositive();
         assertThat(events()).hasSize(1);
 
-        AuditEventAppender appender = new AuditEventAppender(node.newAccess(), "audit", 100_000, 1 << 16);
+        AuditEventAppender appender = new AuditEventAppender(node.newAccessor(), "audit", 100_000, 1 << 16);
         AuditEvent event = AuditEvent.of("login.failed", "a".repeat(250), "10.0.0.1", Map.of());
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 100_000; i++) {
@@ -96,7 +96,7 @@ final class RoomAuditLogTest {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         logger.addAppender(lines);
-        node.become(ReplicationRole.REPLICA);
+        node.changeRole(ReplicationRole.REPLICA);
         try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
             log.record("login.failed", "ann", "10.0.0.1", Map.of("reason", "unknown"));
             log.record("login.failed", "ann", "10.0.0.1", Map.of("reason", "unknown"));
@@ -120,7 +120,7 @@ final class RoomAuditLogTest {
             }
         }
         assertThat(events()).hasSize(3).last().asString().startsWith("login.failed user9");
-        StreamService client = new StreamService(node.newAccess(), 1000);
+        StreamService client = new StreamService(node.newAccessor(), 1000);
         assertThatThrownBy(() -> client.delete(room.set("audit".getBytes(StandardCharsets.UTF_8))))
                 .isInstanceOf(SynapException.class)
                 .hasMessageContaining("only the server");
@@ -135,9 +135,10 @@ final class RoomAuditLogTest {
     /** Name, user and data of each event. */
     private List<String> events() {
         List<String> events = new ArrayList<>();
-        StreamService streams = new StreamService(node.newAccess(), 1000);
+        StreamService streams = new StreamService(node.newAccessor(), 1000);
         try {
-            StreamRoom found = Objects.requireNonNull(streams.open(room.set("audit".getBytes(StandardCharsets.UTF_8))));
+            StreamRoom found =
+                    Objects.requireNonNull(streams.lockAndFindRoom(room.set("audit".getBytes(StandardCharsets.UTF_8))));
             StreamEventFieldCursor cursor = new StreamEventFieldCursor();
             for (long offset = found.firstOffset(); offset < found.nextOffset(); offset++) {
                 long event = found.event(offset);
@@ -149,7 +150,7 @@ final class RoomAuditLogTest {
                         .collect(Collectors.joining(" ")));
             }
         } finally {
-            streams.close();
+            streams.unlock();
         }
         return events;
     }

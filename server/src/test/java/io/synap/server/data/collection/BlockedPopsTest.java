@@ -57,7 +57,7 @@ class BlockedPopsTest {
         for (RawRespConnection client : clients) {
             client.close();
         }
-        Eventually.until(() -> waiters() == 0 && !server.node().waiters().isServing());
+        Eventually.until(() -> waiters() == 0 && !server.node().waiters().isServingKeyWaiters());
     }
 
     private RawRespConnection connect() throws IOException {
@@ -67,7 +67,7 @@ class BlockedPopsTest {
 
     private static int waiters() {
         return IntStream.range(0, HashSlots.SHARDS)
-                .map(server.node().waiters()::count)
+                .map(server.node().waiters()::waiterCount)
                 .sum();
     }
 
@@ -206,9 +206,9 @@ class BlockedPopsTest {
         try (RespTestServer own = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(own.port())) {
             send(client, "BLPOP l 0");
-            Eventually.until(() -> own.node().waiters().count(HashSlots.shardOf(new byte[] {'l'})) == 1);
+            Eventually.until(() -> own.node().waiters().waiterCount(HashSlots.shardOf(new byte[] {'l'})) == 1);
 
-            own.node().become(ReplicationRole.LOADING);
+            own.node().changeRole(ReplicationRole.LOADING);
 
             assertThat(client.reply()).startsWith("-LOADING");
         }

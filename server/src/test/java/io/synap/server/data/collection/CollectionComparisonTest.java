@@ -59,7 +59,7 @@ class CollectionComparisonTest {
             peers.same("SET", "1", "string");
             for (CommandSpec spec : CommandCatalogue.ALL) {
                 boolean isOurs =
-                        Set.of("hash", "set", "list").contains(spec.family().group());
+                        Set.of("hash", "set", "list").contains(spec.family().docsGroup());
                 if (isOurs
                         && peers.theirs()
                                 .call("COMMAND", "INFO", spec.redisName())

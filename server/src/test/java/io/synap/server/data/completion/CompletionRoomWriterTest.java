@@ -76,7 +76,7 @@ final class CompletionRoomWriterTest {
     }
 
     private void run(StreamOperation operation) {
-        ShardAccessor access = node.newAccess();
+        ShardAccessor access = node.newAccessor();
         OperationBatch batch = new OperationBatch();
         batch.add(operation);
         assertThat(access.batches().writeAll(batch, 0)).isTrue();
@@ -104,23 +104,23 @@ final class CompletionRoomWriterTest {
         tell("q", "u");
         run(new StreamOperation.Configure(Bytes.utf8("user_mine"), Mode.CREATE, SETTINGS_OF_OTHERS));
         run(new StreamOperation.Configure(Bytes.utf8("other"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
-        assertThat(rooms.sweep()).isZero();
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isZero();
         run(new StreamOperation.TrimRoom(Bytes.utf8("request_q"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         run(new StreamOperation.TrimRoom(Bytes.utf8("user_u"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
-        assertThat(rooms.sweep()).isZero();
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isZero();
         now.addAndGet(5_001);
         subscriberCounts.add(Bytes.utf8("user_u"));
-        assertThat(rooms.sweep()).isEqualTo(1);
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isEqualTo(1);
         assertThat(names()).containsExactly("other 0", "user_mine 0", "user_u 0");
         subscriberCounts.remove(Bytes.utf8("user_u"));
-        assertThat(rooms.sweep()).isEqualTo(1);
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isEqualTo(1);
         assertThat(names()).containsExactly("other 0", "user_mine 0");
     }
 
     @Test
     void trimmingOldCompletionEventsKeepsApplicationEventsInTheSameStream() throws InterruptedException {
         tell("", "events");
-        InternalRoomWriter other = new InternalRoomWriter(new StreamService(node.newAccess(), 1024));
+        InternalRoomWriter other = new InternalRoomWriter(new StreamService(node.newAccessor(), 1024));
         for (int i = 0; i < 5; i++) {
             other.execute(() -> other.begin(Bytes.utf8("user_events").toArray(), "signup", Map.of())
                     .append());
@@ -129,10 +129,10 @@ final class CompletionRoomWriterTest {
             tell("q", "events");
         }
         now.addAndGet(9_000);
-        assertThat(rooms.sweep()).isZero();
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isZero();
         assertThat(names()).containsExactly("request_q 3", "user_events 9");
         now.addAndGet(1_001);
-        assertThat(rooms.sweep()).isEqualTo(1);
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isEqualTo(1);
         assertThat(names()).containsExactly("user_events 8");
     }
 
@@ -143,7 +143,7 @@ final class CompletionRoomWriterTest {
             tell("", "audit");
         }
         now.addAndGet(10_001);
-        assertThat(rooms.sweep()).isZero();
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isZero();
         assertThat(names()).containsExactly("user_audit 5");
     }
 
@@ -153,7 +153,7 @@ final class CompletionRoomWriterTest {
         run(new StreamOperation.Configure(
                 Bytes.utf8("request_b"), Mode.CREATE, new StreamOperation.Settings(3L, null, 10_000L, null)));
         now.addAndGet(5_001);
-        assertThat(rooms.sweep()).isEqualTo(2);
+        assertThat(rooms.removeExpiredEventsAndIdleRooms()).isEqualTo(2);
     }
 
     private static final StreamOperation.Settings SETTINGS_OF_OTHERS = new StreamOperation.Settings(0L, 0L, 0L, false);

@@ -82,7 +82,8 @@ final class StreamRestoreMemoryTest {
 
     @ParameterizedTest
     @CsvSource({"8000,0,0,0", "1,500,0,0", "1,10,500,0", "500,20,1,500"})
-    void restoreFailsWithOomIfTheStreamWouldExceedTheMemoryLimit(int events, int groups, int consumers, int pending) throws IOException {
+    void restoreFailsWithOomIfTheStreamWouldExceedTheMemoryLimit(int events, int groups, int consumers, int pending)
+            throws IOException {
         String dump = dump(events, groups, consumers, pending);
         redis.call("XADD", "small", "99999-1", "f", "v");
         long before = budget().usedBytes();

@@ -20,7 +20,7 @@ final class ChangeFeedCarryTest {
         ChangeFeedLimits limits = new ChangeFeedLimits(10, 2, 4 << 10);
         try (ChangeFeedFixture node = new ChangeFeedFixture(folder, new DiskFileStore(), FsyncPolicy.OS, limits)) {
             ShardSequenceJump.to(SKIPPED - 900, "hot", node.node, node.kept.log());
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             var _ = node.feed.subscribe(start, ChangeFeedFixture.EVERYTHING, new ChangeFeedTest.Taker());
             for (int i = 0; i < 1_000; i++) {
                 node.set("hot", "v" + i);

@@ -173,7 +173,7 @@ final class ChangeFeedClientSubscriptionTest {
             assertThat(outlet.sent.get(i)).contains("'name':'{a}" + i + "'");
         }
         onLoop(subscription::close);
-        Eventually.until(() -> node.feed.subscribers() == 0);
+        Eventually.until(() -> node.feed.subscriberCount() == 0);
     }
 
     @Test
@@ -186,7 +186,7 @@ final class ChangeFeedClientSubscriptionTest {
         outlet.await(2);
         assertThat(outlet.sent).allMatch(frame -> frame.contains("'key':'k'")).hasSize(2);
         // As a browser comes back that was given the version in the address.
-        String cursor = node.feed.latest().cursor();
+        String cursor = node.feed.latestPosition().cursor();
         node.set("k", "4");
         FakeOutlet back = new FakeOutlet();
         subscribe(keyWatch(), "{'keys':['k'],'from_version':1,'cursor':'" + cursor + "'}", back);
@@ -203,7 +203,7 @@ final class ChangeFeedClientSubscriptionTest {
 
     @Test
     void expiredCursorIsReportedAndResumesAtTheOldestChange() {
-        String cursor = node.feed.latest().cursor();
+        String cursor = node.feed.latestPosition().cursor();
         for (int i = 0; i < 3_000; i++) {
             node.set("{a}" + i, "v".repeat(50));
         }
@@ -219,7 +219,7 @@ final class ChangeFeedClientSubscriptionTest {
     void closingTheFeedEndsTheSubscription() {
         FakeOutlet outlet = new FakeOutlet();
         subscribe(new ChangeSubscriptionSource(node.feed, json), "{}", outlet);
-        Eventually.until(() -> node.feed.subscribers() == 1);
+        Eventually.until(() -> node.feed.subscriberCount() == 1);
         node.feed.close();
         Eventually.until(() -> outlet.end != null);
     }

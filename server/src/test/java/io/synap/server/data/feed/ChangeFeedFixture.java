@@ -54,7 +54,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
         node = new DataNode(
                 engine, kept.log(), fsync == FsyncPolicy.ALWAYS, budget, Clock.systemUTC(), new SplittableRandom(1));
         feed = new ChangeFeed(node, kept, limits);
-        access = node.newAccess();
+        access = node.newAccessor();
         kvService = new KvService(access);
     }
 
@@ -82,7 +82,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
     }
 
     void write(Operation operation) {
-        access.tick();
+        access.refreshClockAndBudget();
         Eventually.until(() -> access.hasLogSpace(32 << 10));
         batch.clear();
         batch.add(operation);
@@ -97,8 +97,8 @@ public final class ChangeFeedFixture implements AutoCloseable {
 
     /** So that the log is trimmed. */
     public void snapshotTwice() {
-        var _ = kept.snapshots().snapshotNow().join();
-        var _ = kept.snapshots().snapshotNow().join();
+        var _ = kept.snapshots().requestSnapshot().join();
+        var _ = kept.snapshots().requestSnapshot().join();
     }
 
     long digest() {
@@ -110,7 +110,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
     }
 
     KvService kvService() {
-        access.tick();
+        access.refreshClockAndBudget();
         return kvService;
     }
 
@@ -122,11 +122,11 @@ public final class ChangeFeedFixture implements AutoCloseable {
     List<ChangeFeedEntry> readAll(ChangeFeedPosition from, ChangeFeedFilter filter) {
         List<ChangeFeedEntry> all = new ArrayList<>();
         ChangeFeedPosition at = from;
-        ChangeFeedPosition end = feed.latest();
+        ChangeFeedPosition end = feed.latestPosition();
         while (!end.sequences().isWithin(at.sequences())) {
             ChangeFeedPage page = page(at, filter, 100, 0);
             all.addAll(page.changes());
-            at = feed.parse(page.cursor());
+            at = feed.parseCursor(page.cursor());
         }
         return all;
     }
@@ -138,7 +138,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
     }
 
     public ShardAccessor newAccess() {
-        return node.newAccess();
+        return node.newAccessor();
     }
 
     @Override

@@ -114,7 +114,7 @@ final class ChangeFeedTest {
     @Test
     void everyKindOfKeyWriteAppearsInTheFeedInExecutionOrder() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             Bytes n = Bytes.utf8("{a}n");
             node.set("{a}k", "v");
             node.write(new KvOperation.Increment(n, 5));
@@ -148,7 +148,7 @@ final class ChangeFeedTest {
     @Test
     void renameEventHidesTheKeyNameThatTheClientHasNoPermissionToRead() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             node.set("{a}mine", "v");
             rename(node, "{a}mine", "{a}secret");
             rename(node, "{a}secret", "{a}my");
@@ -165,7 +165,7 @@ final class ChangeFeedTest {
     @Test
     void incrEventContainsTheNewValueIfKeyWasNotModifiedAgain() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             node.write(new KvOperation.Increment(Bytes.utf8("n"), 5));
             assertThat(told(node.readAll(start, ChangeFeedFixture.EVERYTHING))).containsExactly("incr n=5");
         }
@@ -174,7 +174,7 @@ final class ChangeFeedTest {
     @Test
     void changesToInternalMetadataSuchAsUserAccountsAreNotInTheFeed() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             node.write(new SystemRecordOperation.Put(Bytes.utf8("user/ann"), Bytes.utf8("secret"), 0));
             node.write(new SystemRecordOperation.Remove(Bytes.utf8("user/ann"), SystemRecordOperation.ANY_VERSION));
             node.set("k", "v");
@@ -186,7 +186,7 @@ final class ChangeFeedTest {
     void backgroundExpiryEmitsAnExpiredEventForEveryKeyItRemoves() throws IOException {
         long digest;
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             List<String> keys = new ArrayList<>();
             for (int i = 0; i < 500; i++) {
                 // Long names, so that one step does not take them all.
@@ -214,7 +214,7 @@ final class ChangeFeedTest {
     @Test
     void filterSelectsChangesByObjectTypeAndNamePattern() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             node.set("user:1", "a");
             node.set("order:1", "b");
             node.set("user:2", "c");
@@ -235,7 +235,7 @@ final class ChangeFeedTest {
     void longPollWaitsForAMatchingChange() throws IOException {
         try (ChangeFeedFixture node = open()) {
             CompletableFuture<ChangeFeedPage> page = node.feed.read(
-                    node.feed.latest(),
+                    node.feed.latestPosition(),
                     new ChangeFeedFilter(Set.of(), List.of("b"), EffectivePermissions.ALL),
                     10,
                     20_000);
@@ -243,7 +243,7 @@ final class ChangeFeedTest {
             node.set("b", "2");
             ChangeFeedPage come = page.orTimeout(20, TimeUnit.SECONDS).join();
             assertThat(told(come.changes())).containsExactly("set b=2");
-            ChangeFeedPage empty = node.page(node.feed.parse(come.cursor()), ChangeFeedFixture.EVERYTHING, 10, 5);
+            ChangeFeedPage empty = node.page(node.feed.parseCursor(come.cursor()), ChangeFeedFixture.EVERYTHING, 10, 5);
             assertThat(empty.changes()).isEmpty();
         }
     }
@@ -252,7 +252,7 @@ final class ChangeFeedTest {
     void cursorResumesAfterARestartWithoutGapsOrDuplicates() throws IOException {
         String cursor;
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             for (int i = 0; i < 250; i++) {
                 node.set("k" + i, "v" + i);
             }
@@ -263,7 +263,7 @@ final class ChangeFeedTest {
         }
         try (ChangeFeedFixture node = open()) {
             node.set("after", "v");
-            List<ChangeFeedEntry> rest = node.readAll(node.feed.parse(cursor), ChangeFeedFixture.EVERYTHING);
+            List<ChangeFeedEntry> rest = node.readAll(node.feed.parseCursor(cursor), ChangeFeedFixture.EVERYTHING);
             assertThat(rest.stream().filter(each -> each.objectType() == ChangedObjectType.KV))
                     .hasSize(151);
         }
@@ -285,7 +285,7 @@ final class ChangeFeedTest {
         String early;
         String late;
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             for (int i = 0; i < 200; i++) {
                 node.set("k" + i, "v" + i);
             }
@@ -294,14 +294,14 @@ final class ChangeFeedTest {
             Eventually.until(() -> node.kept.log().written() == node.kept.log().appended());
             copyTo(copy);
             node.set("lost", "v");
-            late = node.feed.latest().cursor();
+            late = node.feed.latestPosition().cursor();
         }
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(copy, new DiskFileStore(), FsyncPolicy.OS, ChangeFeedLimits.DEFAULTS)) {
-            ChangeFeedPosition from = node.feed.parse(early);
-            assertThat(from.history()).isNotEqualTo(node.feed.latest().history());
+            ChangeFeedPosition from = node.feed.parseCursor(early);
+            assertThat(from.history()).isNotEqualTo(node.feed.latestPosition().history());
             assertThat(node.readAll(from, ChangeFeedFixture.EVERYTHING)).hasSize(150);
-            assertThat(node.feed.isRetained(node.feed.parse(late))).isFalse();
+            assertThat(node.feed.isRetained(node.feed.parseCursor(late))).isFalse();
         }
     }
 
@@ -310,9 +310,10 @@ final class ChangeFeedTest {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
             Taker quick = new Taker();
-            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, slow);
+            ChangeFeedSubscription slowly =
+                    node.feed.subscribe(node.feed.latestPosition(), ChangeFeedFixture.EVERYTHING, slow);
             ChangeFeedSubscription quickly =
-                    node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, quick);
+                    node.feed.subscribe(node.feed.latestPosition(), ChangeFeedFixture.EVERYTHING, quick);
             quick.takes(quickly);
             for (int i = 0; i < 3_000; i++) {
                 node.set("{a}k" + i, "v".repeat(50));
@@ -330,7 +331,7 @@ final class ChangeFeedTest {
             quick.await(3_001);
             slowly.close();
             quickly.close();
-            Eventually.until(() -> node.feed.subscribers() == 0);
+            Eventually.until(() -> node.feed.subscriberCount() == 0);
         }
     }
 
@@ -338,7 +339,8 @@ final class ChangeFeedTest {
     void slowSubscriberIsNotifiedOfMissedChangesWhenTheWalIsTrimmed() throws IOException {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
-            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, slow);
+            ChangeFeedSubscription slowly =
+                    node.feed.subscribe(node.feed.latestPosition(), ChangeFeedFixture.EVERYTHING, slow);
             node.set("{a}first", "v");
             slow.await(1);
             for (int i = 0; i < 3_000; i++) {
@@ -364,7 +366,7 @@ final class ChangeFeedTest {
                 }
             }
             assertThat(holes).isEqualTo(1);
-            assertThat(node.feed.gaps()).isEqualTo(1);
+            assertThat(node.feed.gapCount()).isEqualTo(1);
             slowly.close();
         }
     }
@@ -372,7 +374,7 @@ final class ChangeFeedTest {
     @Test
     void cursorExpiresWhenTheWalIsTrimmedPastIt() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             for (int i = 0; i < 3_000; i++) {
                 node.set("k" + i, "v".repeat(50));
             }
@@ -380,8 +382,8 @@ final class ChangeFeedTest {
             assertThat(node.feed.isRetained(start)).isFalse();
             assertThatThrownBy(() -> node.page(start, ChangeFeedFixture.EVERYTHING, 10, 0))
                     .hasCauseInstanceOf(SynapException.class)
-                    .hasMessageContaining(node.feed.oldest().cursor());
-            assertThat(node.readAll(node.feed.oldest(), ChangeFeedFixture.EVERYTHING))
+                    .hasMessageContaining(node.feed.oldestPosition().cursor());
+            assertThat(node.readAll(node.feed.oldestPosition(), ChangeFeedFixture.EVERYTHING))
                     .isNotEmpty();
         }
     }
@@ -390,12 +392,12 @@ final class ChangeFeedTest {
     void malformedAndFutureCursorsAreRejected() throws IOException {
         try (ChangeFeedFixture node = open()) {
             node.set("k", "v");
-            ChangeFeedPosition now = node.feed.latest();
+            ChangeFeedPosition now = node.feed.latestPosition();
             assertThat(ChangeFeedPosition.parse(now.cursor())).isEqualTo(now);
             assertThat(now.cursor().length()).isLessThan(150);
             for (String wrong :
                     List.of("x", "!!", now.cursor() + "AA", now.cursor().substring(4))) {
-                assertThatThrownBy(() -> node.feed.parse(wrong))
+                assertThatThrownBy(() -> node.feed.parseCursor(wrong))
                         .isInstanceOfSatisfying(
                                 SynapException.class,
                                 refused -> assertThat(refused.code()).isEqualTo(ErrorCode.INVALID_CURSOR));
@@ -403,7 +405,7 @@ final class ChangeFeedTest {
             long[] ahead = now.sequences().toArray();
             ahead[3] += 10;
             String forged = new ChangeFeedPosition(now.history(), ShardSequenceVector.of(ahead)).cursor();
-            assertThatThrownBy(() -> node.feed.parse(forged)).hasMessageContaining("ahead");
+            assertThatThrownBy(() -> node.feed.parseCursor(forged)).hasMessageContaining("ahead");
         }
     }
 
@@ -414,14 +416,14 @@ final class ChangeFeedTest {
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
             Taker taker = new Taker();
             ChangeFeedSubscription subscription =
-                    node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, taker);
+                    node.feed.subscribe(node.feed.latestPosition(), ChangeFeedFixture.EVERYTHING, taker);
             taker.takes(subscription);
             node.set("before", "v");
             taker.await(1);
             files.hold();
             node.set("held", "v");
             Eventually.until(() -> node.kept.log().written() == node.kept.log().appended());
-            ChangeFeedPage page = node.page(node.feed.oldest(), ChangeFeedFixture.EVERYTHING, 100, 50);
+            ChangeFeedPage page = node.page(node.feed.oldestPosition(), ChangeFeedFixture.EVERYTHING, 100, 50);
             assertThat(told(page.changes())).contains("set before=v").doesNotContain("set held=v");
             assertThat(taker.seen).hasSize(1);
             files.release();
@@ -436,7 +438,7 @@ final class ChangeFeedTest {
         BlockingFsyncFileStore files = new BlockingFsyncFileStore();
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
-            ChangeFeedPosition start = node.feed.latest();
+            ChangeFeedPosition start = node.feed.latestPosition();
             Operation increment = new KvOperation.Increment(Bytes.utf8("n"), 1);
             node.write(increment);
             Eventually.until(() -> node.kept.log().synced() == node.kept.log().appended());
@@ -457,11 +459,12 @@ final class ChangeFeedTest {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(1, 1, 64 << 10))) {
             Taker taker = new Taker();
             ChangeFeedSubscription subscription =
-                    node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, taker);
-            assertThatThrownBy(() -> node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, new Taker()))
+                    node.feed.subscribe(node.feed.latestPosition(), ChangeFeedFixture.EVERYTHING, taker);
+            assertThatThrownBy(() ->
+                            node.feed.subscribe(node.feed.latestPosition(), ChangeFeedFixture.EVERYTHING, new Taker()))
                     .hasMessageContaining("feed.subscribers_max");
             subscription.close();
-            node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, taker);
+            node.feed.subscribe(node.feed.latestPosition(), ChangeFeedFixture.EVERYTHING, taker);
             node.feed.close();
             assertThat(taker.end.join().code()).isEqualTo(ErrorCode.SHUTTING_DOWN);
         }

@@ -46,15 +46,15 @@ final class CommittedChangeFeedTest {
     private void increment() {
         OperationBatch batch = new OperationBatch();
         batch.add(new KvOperation.Increment(Bytes.utf8("n"), 1));
-        ShardAccessor access = node.newAccess();
-        access.tick();
+        ShardAccessor access = node.newAccessor();
+        access.refreshClockAndBudget();
         access.write(batch.operation(0), ShardAccessor.noSink());
         access.endBatch();
     }
 
     /** Reads the change of a key while its next one is uncommitted, and ends that wait with an action. */
     private CompletableFuture<ChangeFeedPage> readBeforeCommit(Runnable action) {
-        ChangeFeedPosition start = feed.latest();
+        ChangeFeedPosition start = feed.latestPosition();
         increment();
         Eventually.until(majority::knowsAll);
         majority.hold();

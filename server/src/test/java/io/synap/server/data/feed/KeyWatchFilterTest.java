@@ -19,7 +19,7 @@ final class KeyWatchFilterTest {
     void keyWatcherIsNotifiedOfSwapdbOnlyIfItInvolvesDatabaseZero(@TempDir Path folder) throws IOException {
         try (ChangeFeedFixture fixture =
                 new ChangeFeedFixture(folder, new DiskFileStore(), FsyncPolicy.OS, ChangeFeedLimits.DEFAULTS)) {
-            ChangeFeedPosition start = fixture.feed.latest();
+            ChangeFeedPosition start = fixture.feed.latestPosition();
             ShardAccessor access = fixture.newAccess();
             RedisDatabaseService databases = new RedisDatabaseService(fixture.node, access);
             databases.swap(0, 1, EffectivePermissions.ALL);

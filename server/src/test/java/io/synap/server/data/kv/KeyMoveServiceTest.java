@@ -27,13 +27,13 @@ final class KeyMoveServiceTest {
             redis.call(Stream.concat(Stream.of("SADD", "large"), members).toArray(String[]::new));
             DataNode node = server.node();
             MoveRequest copy = new MoveRequest(Kind.COPY, name("large"), name("copy"), 1, false);
-            KeyMoveService moves = new KeyMoveService(node.newAccess());
+            KeyMoveService moves = new KeyMoveService(node.newAccessor());
 
-            try (StagedMove staged = Objects.requireNonNull(moves.stage(copy))) {
-                assertThat(staged.step()).isFalse();
-                node.become(ReplicationRole.LOADING);
+            try (StagedMove staged = Objects.requireNonNull(moves.beginStagingIfLarge(copy))) {
+                assertThat(staged.stageNextChunk()).isFalse();
+                node.changeRole(ReplicationRole.LOADING);
 
-                assertThat(staged.step()).isTrue();
+                assertThat(staged.stageNextChunk()).isTrue();
                 assertThatExceptionOfType(SynapException.class).isThrownBy(staged::execute);
             }
         } finally {

@@ -114,7 +114,8 @@ final class MultiKeyAtomicityTest {
         SORT l BY nosort GET *     | ZADD l 1 a 2 b;DEL a b     | MSET a 1 b 1
         XREAD STREAMS a b 0 0      | XADD a 1 f v;XADD b 1 f v  | DEL a b
         """)
-    void multiKeyReadNeverSeesAPartiallyAppliedConcurrentTransaction(String read, String one, String other) throws Exception {
+    void multiKeyReadNeverSeesAPartiallyAppliedConcurrentTransaction(String read, String one, String other)
+            throws Exception {
         send("FLUSHALL;" + one);
         String first = call(redis, read);
         send(other);
@@ -173,7 +174,7 @@ final class MultiKeyAtomicityTest {
     void multiKeyWriteIsASingleWalRecord(String write) throws Exception {
         send("FLUSHALL;" + FILL);
         OperationLog log = server.server().log();
-        try (WalTailer tail = log.follow(log.oldest())) {
+        try (WalTailer tail = log.openTailer(log.oldestSequences())) {
             var _ = readRecords(log, tail);
             assertThat(call(redis, write)).doesNotContain("ErrorReply");
             assertThat(readRecords(log, tail)).isEqualTo(1);
@@ -186,9 +187,9 @@ final class MultiKeyAtomicityTest {
         log.requestSync();
         log.awaitSynced(end);
         int records = 0;
-        while (tail.next(log.readableEnd())) {
-            byte type = EncodedOperation.type(tail.operation());
-            records += tail.part() == 0 && !OperationType.isSystemRecordType(type) && type != OperationType.ADVANCE
+        while (tail.next(log.pollReadableEnd())) {
+            byte type = EncodedOperation.type(tail.operationAddress());
+            records += tail.partIndex() == 0 && !OperationType.isSystemRecordType(type) && type != OperationType.ADVANCE
                     ? 1
                     : 0;
         }

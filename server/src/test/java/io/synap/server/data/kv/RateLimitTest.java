@@ -39,7 +39,7 @@ final class RateLimitTest {
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             ((InstantSource) () -> Instant.ofEpochMilli(now)).withZone(ZoneOffset.UTC),
             new SplittableRandom(1));
-    private final KvService kvService = new KvService(node.newAccess());
+    private final KvService kvService = new KvService(node.newAccessor());
     private final NativeByteString key = new NativeByteString().set("limiter");
 
     @AfterEach
@@ -48,7 +48,7 @@ final class RateLimitTest {
     }
 
     private AcquireResult take(RateLimit limit, long quantity) {
-        kvService.accessor().tick();
+        kvService.accessor().refreshClockAndBudget();
         return kvService.tryAcquire(key, limit, quantity);
     }
 
@@ -130,7 +130,7 @@ final class RateLimitTest {
             List<Future<Integer>> all = new ArrayList<>();
             for (int thread = 0; thread < 4; thread++) {
                 all.add(threads.submit(() -> {
-                    KvService own = new KvService(node.newAccess());
+                    KvService own = new KvService(node.newAccessor());
                     int count = 0;
                     for (int i = 0; i < 5_000; i++) {
                         count += own.tryAcquire(key, limit, 1).allowed() ? 1 : 0;
@@ -164,9 +164,9 @@ final class RateLimitTest {
     }
 
     private boolean exists() {
-        kvService.accessor().tick();
+        kvService.accessor().refreshClockAndBudget();
         try {
-            return kvService.accessor().peekEntry(key.address(), key.length()) != 0;
+            return kvService.accessor().openEntryWithoutTouch(key.address(), key.length()) != 0;
         } finally {
             kvService.accessor().close();
         }

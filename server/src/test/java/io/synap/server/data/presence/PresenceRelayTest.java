@@ -34,7 +34,7 @@ class PresenceRelayTest {
         for (int i = 0; i < 3; i++) {
             nodes.add(new PresenceService(
                     new PresenceLimits(GRACE_MILLIS, membersMax, 10), Clock.systemUTC(), () -> now));
-            PresenceRelay.connect(nodes.getLast(), cluster.add());
+            PresenceRelay.install(nodes.getLast(), cluster.add());
         }
         cluster.elect(0);
         cluster.link(1, 2);
@@ -65,7 +65,7 @@ class PresenceRelayTest {
 
     private void advance(long millis) {
         now += millis;
-        nodes.forEach(PresenceService::sweep);
+        nodes.forEach(PresenceService::removeExpiredMembers);
         cluster.deliver();
     }
 
@@ -114,7 +114,7 @@ class PresenceRelayTest {
 
     private List<String> refusalsOfAWatcher(int node) {
         PresenceService.Registration watch = nodes.get(node).watch(ROOM, _ -> {});
-        List<String> seen = refusals(nodes.get(node).observe(ROOM), watch);
+        List<String> seen = refusals(nodes.get(node).registerObserver(ROOM), watch);
         cluster.deliver();
         return seen;
     }
@@ -132,7 +132,7 @@ class PresenceRelayTest {
         cluster.elect(1);
         withHeap(62, () -> cluster.link(0, 2));
 
-        assertThat(nodes.get(1).count(ROOM)).isEqualTo(1);
+        assertThat(nodes.get(1).memberCount(ROOM)).isEqualTo(1);
         assertThat(refusals).isEmpty();
     }
 
@@ -145,7 +145,7 @@ class PresenceRelayTest {
         assertThat(refusals).containsOnly(List.of("LIMIT_REACHED"));
         assertThat(nodes.get(1).totalMembers()).isZero();
         join(2, "later");
-        assertThat(nodes.get(2).count(ROOM)).isEqualTo(1);
+        assertThat(nodes.get(2).memberCount(ROOM)).isEqualTo(1);
     }
 
     @Test
@@ -168,7 +168,7 @@ class PresenceRelayTest {
         nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
         withHeap(70, cluster::deliver);
 
-        assertThatThrownBy(() -> nodes.get(1).observe(ROOM)).hasMessageContaining("heap");
+        assertThatThrownBy(() -> nodes.get(1).registerObserver(ROOM)).hasMessageContaining("heap");
         assertThatThrownBy(() -> nodes.get(1).join(ROOM, "c", Bytes.EMPTY)).hasMessageContaining("heap");
     }
 
@@ -180,7 +180,7 @@ class PresenceRelayTest {
         withHeap(70, cluster::deliver);
 
         assertThat(refusals).isEmpty();
-        assertThat(nodes.get(1).count(ROOM)).isEqualTo(1);
+        assertThat(nodes.get(1).memberCount(ROOM)).isEqualTo(1);
     }
 
     @Test
@@ -207,13 +207,13 @@ class PresenceRelayTest {
         });
         // It runs after the first page is queued.
         cluster.loop().execute(() -> {
-            leader.sweep();
+            leader.removeExpiredMembers();
             leader.join(ROOM, "a", info);
             leader.join(ROOM, "z", info);
         });
         CompletionStage<Integer> atConfirmation = Objects.requireNonNull(
-                        nodes.get(1).registered())
-                .thenApply(_ -> nodes.get(1).count(ROOM));
+                        nodes.get(1).whenLeaderAcknowledged())
+                .thenApply(_ -> nodes.get(1).memberCount(ROOM));
         cluster.deliver();
 
         assertThat(atConfirmation).isCompletedWithValue(2_000);

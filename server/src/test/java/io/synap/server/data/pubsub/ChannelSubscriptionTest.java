@@ -50,8 +50,8 @@ final class ChannelSubscriptionTest {
     private int publish(String channel, String... payloads) {
         int reached = 0;
         for (String payload : payloads) {
-            reached += pubSub.publish(
-                    pubSub.message(bytes(channel), bytes(payload), payload.equals("h") ? Map.of("a", "b") : Map.of()));
+            reached += pubSub.publish(pubSub.createMessage(
+                    bytes(channel), bytes(payload), payload.equals("h") ? Map.of("a", "b") : Map.of()));
         }
         // What has been handed over is there once the loop has come to this, and what it then flushes.
         RecordingSubscriptionSink.on(loop, () -> 0);
@@ -73,7 +73,7 @@ final class ChannelSubscriptionTest {
     void payloadsAreDeliveredAsJsonTextOrBase64() {
         RecordingSubscriptionSink client = client(10, "{'channels':['a.b']}");
         assertThat(publish("a.b", "{\"x\":[1, 2]}", "plain", "h")).isEqualTo(3);
-        pubSub.publish(pubSub.message(bytes("a.b"), new byte[] {(byte) 0xff}, Map.of()));
+        pubSub.publish(pubSub.createMessage(bytes("a.b"), new byte[] {(byte) 0xff}, Map.of()));
         Eventually.until(() -> client.events().size() == 4);
         JsonNode first = client.events().getFirst();
         assertThat(first.get("type").textValue()).isEqualTo("message");
@@ -124,8 +124,8 @@ final class ChannelSubscriptionTest {
         assertThat(client.reason()).isNull();
         publish("a", "5");
         assertThat(client.reason()).isEqualTo(ErrorCode.SLOW_CONSUMER);
-        assertThat(pubSub.subscriptions()).isZero();
-        assertThat(pubSub.slowConsumers()).isEqualTo(1);
+        assertThat(pubSub.subscriptionCount()).isZero();
+        assertThat(pubSub.slowConsumerCount()).isEqualTo(1);
     }
 
     @Test
@@ -144,7 +144,7 @@ final class ChannelSubscriptionTest {
         assertThat(client.texts("type")).containsExactly("message", "gap", "message", "message", "message");
         assertThat(client.texts("payload")).containsExactly("1", "4", "5", "6");
         assertThat(client.texts("dropped")).containsExactly("2");
-        assertThat(pubSub.dropped(MessageDropReason.SUBSCRIBER_BUFFER)).isEqualTo(2);
+        assertThat(pubSub.droppedCount(MessageDropReason.SUBSCRIBER_BUFFER)).isEqualTo(2);
     }
 
     /** The subscriber drops its whole buffer and then regains credit. The queue group must not skip it forever. */
@@ -173,10 +173,10 @@ final class ChannelSubscriptionTest {
                     .as(arguments)
                     .isInstanceOf(SynapException.class);
         }
-        assertThat(pubSub.subscriptions()).isZero();
+        assertThat(pubSub.subscriptionCount()).isZero();
         client.open(source, "{'channels':'one'}");
         client.close();
         client.close();
-        assertThat(pubSub.subscriptions()).isZero();
+        assertThat(pubSub.subscriptionCount()).isZero();
     }
 }

@@ -129,7 +129,7 @@ class PubSubRelayTest {
     void start() {
         for (int i = 0; i < 3; i++) {
             hubs.add(new PubSubService(new PubSubLimits(5_000, 64, 1024), clock, 0));
-            PubSubRelay.connect(hubs.getLast(), cluster.add(), cluster::loop, timeouts::add);
+            PubSubRelay.install(hubs.getLast(), cluster.add(), cluster::loop, timeouts::add);
         }
         cluster.elect(0);
         cluster.link(1, 2);
@@ -148,7 +148,7 @@ class PubSubRelayTest {
     private int publish(int leader, String text) {
         PubSubService pubSub = hubs.get(leader);
         pubSub.ensureSubscribersKnown();
-        return pubSub.publish(pubSub.message(NEWS, utf8(text), Map.of()));
+        return pubSub.publish(pubSub.createMessage(NEWS, utf8(text), Map.of()));
     }
 
     @Test
@@ -156,7 +156,7 @@ class PubSubRelayTest {
         List<Reader> readers = List.of(
                 new Reader(0), new Reader(1), new Reader(1), new Reader(1, "*", null), new Reader(1, "news", "g"));
         cluster.deliver();
-        assertThat(hubs.getFirst().subscriptions(NEWS, false)).isEqualTo(4);
+        assertThat(hubs.getFirst().channelSubscriptionCount(NEWS, false)).isEqualTo(4);
         assertThat(publish(0, "a")).isEqualTo(5);
         assertThat(cluster.deliver()).isEqualTo(1);
         assertThat(readers).allSatisfy(each -> assertThat(each.got).containsExactly("a"));
@@ -172,8 +172,8 @@ class PubSubRelayTest {
     void followerConfirmsSubscribeOnlyAfterNewLeaderHasAllItsSubscriptions() {
         IntStream.range(0, 4_000)
                 .forEach(i -> List.of(1, 2).forEach(member -> new Reader(member, "channel-" + i, null)));
-        CompletionStage<Integer> known = Objects.requireNonNull(hubs.get(1).registeredWithLeader())
-                .thenApply(_ -> hubs.get(2).subscriptions());
+        CompletionStage<Integer> known = Objects.requireNonNull(hubs.get(1).whenRegisteredWithLeader())
+                .thenApply(_ -> hubs.get(2).subscriptionCount());
         cluster.elect(2);
         cluster.link(1);
         // The limit applies to each member.
@@ -186,7 +186,7 @@ class PubSubRelayTest {
         CompletionStage<Integer> takenAtRefusal = Objects.requireNonNull(new Worker(1).subscription.ready())
                 .handle((_, refusal) -> {
                     assertThat(refusal).hasMessageContaining("heap");
-                    return hubs.getFirst().subscriptions();
+                    return hubs.getFirst().subscriptionCount();
                 });
         deliverToAFullHeap();
 
@@ -243,8 +243,8 @@ class PubSubRelayTest {
         cluster.elect(1);
         withHeap(70, () -> cluster.link(0, 2));
 
-        assertThat(hubs.get(1).subscriptions()).isZero();
-        assertThat(hubs.get(2).subscriptions()).isZero();
+        assertThat(hubs.get(1).subscriptionCount()).isZero();
+        assertThat(hubs.get(2).subscriptionCount()).isZero();
         assertThat(unconfirmed.ends).isEmpty();
         unconfirmed.subscription.resume();
         assertThat(Stream.concat(workers.stream(), Stream.of(unconfirmed)))
@@ -323,7 +323,7 @@ class PubSubRelayTest {
         forbidden.permissions = EffectivePermissions.NONE;
         cluster.deliver();
         hubs.forEach(pubSub -> pubSub.dispatcher(cluster.loop())
-                .publish(pubSub.serverNotification(NEWS, utf8("set"), PermissionDomain.KV, utf8("key"), false)));
+                .publish(pubSub.createServerNotification(NEWS, utf8("set"), PermissionDomain.KV, utf8("key"), false)));
         cluster.deliver();
         assertThat(plain.got).containsExactly("set");
         assertThat(shared.got).containsExactly("set");

@@ -103,7 +103,7 @@ class PubSubServiceTest {
     private int publish(EventExecutor loop, String channel, String payload) {
         return on(loop, () -> {
             PubSubDispatcher own = pubSub.dispatcher(loop);
-            return own.publish(pubSub.message(bytes(channel), bytes(payload), Map.of()));
+            return own.publish(pubSub.createMessage(bytes(channel), bytes(payload), Map.of()));
         });
     }
 
@@ -156,7 +156,7 @@ class PubSubServiceTest {
         on(first, () -> {
             PubSubDispatcher dispatcher = pubSub.dispatcher(first);
             for (int i = 0; i < 1000; i++) {
-                assertThat(dispatcher.publish(pubSub.message(bytes("c"), bytes("" + i), Map.of())))
+                assertThat(dispatcher.publish(pubSub.createMessage(bytes("c"), bytes("" + i), Map.of())))
                         .isEqualTo(2);
             }
             return true;
@@ -179,12 +179,12 @@ class PubSubServiceTest {
         subscribe(byPattern, ChannelPattern.levels("*"), null);
         subscribe(inGroup, ChannelPattern.levels(">"), "workers");
         on(first, () -> {
-            pubSub.dispatcher(first).publish(pubSub.message(bytes("c"), bytes("1"), Map.of()));
+            pubSub.dispatcher(first).publish(pubSub.createMessage(bytes("c"), bytes("1"), Map.of()));
             // The first loop has not come to its other tasks, and the second publishes to its own subscribers.
             assertThat(publish(second, "c", "2")).isEqualTo(3);
-            return pubSub.dispatcher(first).publish(pubSub.message(bytes("c"), bytes("3"), Map.of()));
+            return pubSub.dispatcher(first).publish(pubSub.createMessage(bytes("c"), bytes("3"), Map.of()));
         });
-        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("4"), Map.of())))
+        assertThat(pubSub.publish(pubSub.createMessage(bytes("c"), bytes("4"), Map.of())))
                 .isEqualTo(3);
         settle();
         assertThat(byName.got).containsExactly("c 1", "c 2", "c 3", "c 4");
@@ -198,14 +198,14 @@ class PubSubServiceTest {
         Reader far = new Reader(second);
         subscribe(near, ChannelPattern.levels(">"), null);
         subscribe(far, ChannelPattern.levels(">"), null);
-        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("1"), Map.of())))
+        assertThat(pubSub.publish(pubSub.createMessage(bytes("c"), bytes("1"), Map.of())))
                 .isEqualTo(2);
         settle();
         assertThat(near.got).hasSize(1);
         assertThat(far.got).hasSize(1);
-        assertThat(pubSub.published()).isEqualTo(1);
+        assertThat(pubSub.publishedCount()).isEqualTo(1);
         settle();
-        assertThat(pubSub.deliveries()).isEqualTo(2);
+        assertThat(pubSub.deliveryCount()).isEqualTo(2);
     }
 
     @Test
@@ -220,12 +220,12 @@ class PubSubServiceTest {
         for (String key : List.of("b1", "b2", "a")) {
             on(
                     first,
-                    () -> pubSub.publish(
-                            pubSub.serverNotification(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key), false)));
+                    () -> pubSub.publish(pubSub.createServerNotification(
+                            bytes("c"), bytes(key), PermissionDomain.KV, bytes(key), false)));
         }
         on(
                 first,
-                () -> pubSub.publish(pubSub.serverNotification(
+                () -> pubSub.publish(pubSub.createServerNotification(
                         bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"), false)));
         settle();
         assertThat(some.got).contains("c a").allMatch("c a"::equals);
@@ -263,7 +263,7 @@ class PubSubServiceTest {
         unsubscribe(two);
         assertThat(publish(first, "a", "2")).isZero();
         assertThat(reader.got).containsExactly("* 1");
-        assertThat(pubSub.subscriptions()).isZero();
+        assertThat(pubSub.subscriptionCount()).isZero();
         assertThat(pubSub.patternCount()).isZero();
         assertThat(pubSub.channels(null, false)).isEmpty();
     }
@@ -274,10 +274,10 @@ class PubSubServiceTest {
         Reader late = new Reader(second);
         subscribe(early, ChannelPattern.channel(bytes("a")), null);
         on(first, () -> {
-            pubSub.dispatcher(first).publish(pubSub.message(bytes("a"), bytes("1"), Map.of()));
+            pubSub.dispatcher(first).publish(pubSub.createMessage(bytes("a"), bytes("1"), Map.of()));
             // The message is still on its way to the other loop.
             subscribe(late, ChannelPattern.channel(bytes("a")), null);
-            pubSub.dispatcher(first).publish(pubSub.message(bytes("a"), bytes("2"), Map.of()));
+            pubSub.dispatcher(first).publish(pubSub.createMessage(bytes("a"), bytes("2"), Map.of()));
             return true;
         });
         settle();
@@ -300,7 +300,7 @@ class PubSubServiceTest {
         assertThatThrownBy(() -> subscribe(reader, ChannelPattern.channel(new byte[9]), null))
                 .isInstanceOfSatisfying(
                         SynapException.class, error -> assertThat(error.code()).isEqualTo(ErrorCode.CHANNEL_TOO_LONG));
-        assertThatThrownBy(() -> pubSub.message(bytes("c"), new byte[17], Map.of()))
+        assertThatThrownBy(() -> pubSub.createMessage(bytes("c"), new byte[17], Map.of()))
                 .isInstanceOfSatisfying(
                         SynapException.class, error -> assertThat(error.code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE));
     }
@@ -316,15 +316,15 @@ class PubSubServiceTest {
             return true;
         });
         for (int i = 0; i < 5; i++) {
-            pubSub.publish(pubSub.message(bytes("a"), new byte[20 << 20], Map.of()));
+            pubSub.publish(pubSub.createMessage(bytes("a"), new byte[20 << 20], Map.of()));
         }
         busy.countDown();
         assertThat(held.syncUninterruptibly().isSuccess()).isTrue();
         settle();
         assertThat(far.got).hasSize(3);
         assertThat(far.gaps).isEqualTo(1);
-        assertThat(pubSub.dropped(MessageDropReason.LOOP_BACKLOG)).isEqualTo(2);
-        pubSub.publish(pubSub.message(bytes("a"), bytes("after"), Map.of()));
+        assertThat(pubSub.droppedCount(MessageDropReason.LOOP_BACKLOG)).isEqualTo(2);
+        pubSub.publish(pubSub.createMessage(bytes("a"), bytes("after"), Map.of()));
         settle();
         assertThat(far.got).hasSize(4);
     }

@@ -88,7 +88,7 @@ class PubSubTranscriptTest {
             assertThat(other.call("PUBLISH", "a", "1")).isEqualTo(published(0));
             assertThat(other.call("SPUBLISH", "s", "1")).isEqualTo(published(0));
             assertThat(other.call("PUBSUB", "NUMPAT")).isEqualTo(":0\r\n");
-            assertThat(server.pubSub().subscriptions()).isZero();
+            assertThat(server.pubSub().subscriptionCount()).isZero();
         }
     }
 
@@ -133,7 +133,7 @@ class PubSubTranscriptTest {
             while (publisher.call("PUBLISH", "a", payload).equals(published(1))) {
                 assertThat(published++).isLessThan(10_000);
             }
-            assertThat(server.pubSub().slowConsumers()).isEqualTo(1);
+            assertThat(server.pubSub().slowConsumerCount()).isEqualTo(1);
             assertThat(server.bufferLimitsExceeded()).isEqualTo(1);
             assertThat(slow.untilClosed()).isNotEmpty();
         }

@@ -82,7 +82,7 @@ class RemoteGroupInterestTest {
     }
 
     private ForwardedPubSubMessage message(String channel, boolean sharded) {
-        return new ForwardedPubSubMessage(leader.pubSub.message(utf8(channel), utf8("text"), Map.of()), sharded);
+        return new ForwardedPubSubMessage(leader.pubSub.createMessage(utf8(channel), utf8("text"), Map.of()), sharded);
     }
 
     /** Publishes one batch and returns the channels of the forwarded messages. */

@@ -21,10 +21,10 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
 import io.synap.protocol.operation.QueueOperation.Header;
-import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
@@ -64,7 +64,7 @@ final class QueueServiceTest {
                 new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 Clock.fixed(Instant.ofEpochMilli(NOW), ZoneOffset.UTC),
                 new SplittableRandom(1));
-        return new QueueService(node.newAccess(), new QueueLimits(100_000, 3));
+        return new QueueService(node.newAccessor(), new QueueLimits(100_000, 3));
     }
 
     @AfterEach
@@ -83,7 +83,7 @@ final class QueueServiceTest {
 
     @Test
     void queueApiCallsYieldSameStateAsApplyingTheEquivalentWalOperationsDirectly() {
-        queueService.configure(name, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L));
+        queueService.configure(name, ConfigureMode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L));
         QueueMessageOptions options = new QueueMessageOptions();
         queueService.beginPublish(name);
         queueService.add(text("plain"));
@@ -104,35 +104,35 @@ final class QueueServiceTest {
         receive("worker", 6, 9_000, false);
         queueService.beginAck(name);
         queueService.addDelivery(2, 1);
-        assertThat(queueService.settle().number()).isEqualTo(1);
+        assertThat(queueService.executeBatch().number()).isEqualTo(1);
         queueService.beginNack(name, -1, text("busy"));
         queueService.addDelivery(1, 0);
-        queueService.settle();
+        queueService.executeBatch();
         queueService.beginReject(name, text("bad"));
         queueService.addDelivery(4, 1);
         queueService.addDelivery(5, 1);
-        assertThat(queueService.settle().number()).isEqualTo(2);
+        assertThat(queueService.executeBatch().number()).isEqualTo(2);
         queueService.beginExtend(name, 70_000);
         queueService.addDelivery(6, 1);
-        assertThat(queueService.settle().number()).isEqualTo(1);
+        assertThat(queueService.executeBatch().number()).isEqualTo(1);
         queueService.beginRedrive(name);
         queueService.addId(4);
-        assertThat(queueService.settle().number()).isEqualTo(1);
-        queueService.redriveMatching(name, DeathReason.REJECTED, text("ba"), 1, NOW + 1, 5, 3);
-        queueService.endRedrive(name);
+        assertThat(queueService.executeBatch().number()).isEqualTo(1);
+        queueService.startRedriveMatching(name, DeathReason.REJECTED, text("ba"), 1, NOW + 1, 5, 3);
+        queueService.stopRedrives(name);
         queueService.beginRemove(name, false);
         queueService.addId(3);
-        queueService.settle();
+        queueService.executeBatch();
         receive("eager", 1, 0, true);
-        queueService.pause(name, true);
-        queueService.purge(name, Scope.READY);
+        queueService.setPaused(name, true);
+        queueService.purge(name, PurgeScope.READY);
         assertThat(shard(engine).digest()).isEqualTo(digestByCodec());
     }
 
     @Test
     void failureReasonReportedByConsumerIsTruncatedWhenMaxmemoryIsFarExceeded() {
         int batches = 30;
-        queueService.configure(name, Mode.CREATE, Map.of());
+        queueService.configure(name, ConfigureMode.CREATE, Map.of());
         for (int batch = 0; batch < batches; batch++) {
             queueService.beginPublish(name);
             for (int i = 0; i < 1_000; i++) {
@@ -148,12 +148,12 @@ final class QueueServiceTest {
             for (int i = 1; i <= 1_000; i++) {
                 full.addDelivery(batch * 1_000L + i, 0);
             }
-            assertThat(full.settle().number()).isEqualTo(1_000);
+            assertThat(full.executeBatch().number()).isEqualTo(1_000);
         }
         assertThat(engine.usedBytes() - max).isLessThan(14L << 20);
         List<Integer> lengths = new ArrayList<>();
         for (int id : List.of(1, batches * 1_000)) {
-            full.message(name, id, message -> lengths.add(QueueMessageBlock.lastErrorLength(message)));
+            full.visitMessage(name, id, message -> lengths.add(QueueMessageBlock.lastErrorLength(message)));
         }
         assertThat(lengths).containsExactly(1_024, 64);
     }
@@ -173,7 +173,7 @@ final class QueueServiceTest {
         QueueOperation.Message later =
                 new QueueOperation.Message(bytes("later"), -1, 500, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
         List<QueueOperation> operations = List.of(
-                new QueueOperation.Configure(queue, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L)),
+                new QueueOperation.Configure(queue, ConfigureMode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L)),
                 new QueueOperation.Publish(
                         queue, List.of(message("plain"), rich, later, plain, plain, plain, plain, plain)),
                 new QueueOperation.Receive(queue, bytes("worker"), 6, 9_000, false),
@@ -186,8 +186,8 @@ final class QueueServiceTest {
                 new QueueOperation.EndRedrive(queue),
                 new QueueOperation.Remove(queue, false, List.of(3L)),
                 new QueueOperation.Receive(queue, bytes("eager"), 1, 0, true),
-                new QueueOperation.Configure(queue, Mode.UPDATE, Map.of(QueueSetting.PAUSED, 1L)),
-                new QueueOperation.Purge(queue, Scope.READY));
+                new QueueOperation.Configure(queue, ConfigureMode.UPDATE, Map.of(QueueSetting.PAUSED, 1L)),
+                new QueueOperation.Purge(queue, PurgeScope.READY));
         try (StorageEngine other = newEngine()) {
             Shard shard = shard(other);
             OperationOutcome outcome = new OperationOutcome();
@@ -220,10 +220,11 @@ final class QueueServiceTest {
     @Test
     void outOfRangeArgumentsAreRejectedBeforeAnyWrite() {
         QueueMessageOptions options = new QueueMessageOptions();
-        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> queueService.configure(text(""), Mode.EITHER, Map.of()));
+        assertRefused(
+                ErrorCode.INVALID_ARGUMENT, () -> queueService.configure(text(""), ConfigureMode.EITHER, Map.of()));
         assertRefused(
                 ErrorCode.INVALID_ARGUMENT,
-                () -> queueService.configure(name, Mode.EITHER, Map.of(QueueSetting.DEFAULT_PRIORITY, 10L)));
+                () -> queueService.configure(name, ConfigureMode.EITHER, Map.of(QueueSetting.DEFAULT_PRIORITY, 10L)));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.PRIORITY, 10));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.DELAY, -1));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.TTL, 0));
@@ -237,7 +238,7 @@ final class QueueServiceTest {
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> receive("", 1, 0, false));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> receive("c", 0, 0, false));
         assertThat(engine.queueCount()).isZero();
-        assertRefused(ErrorCode.QUEUE_NOT_FOUND, () -> queueService.read(name, _ -> {}));
+        assertRefused(ErrorCode.QUEUE_NOT_FOUND, () -> queueService.withLockedQueue(name, _ -> {}));
     }
 
     private static void assertRefused(ErrorCode code, ThrowingCallable call) {
@@ -251,20 +252,22 @@ final class QueueServiceTest {
     void queueCreationBeyondTheLimitIsRejected() {
         for (String queue : List.of("b", "c", "a")) {
             assertThat(queueService
-                            .configure(text(queue), Mode.CREATE, Map.of())
+                            .configure(text(queue), ConfigureMode.CREATE, Map.of())
                             .number())
                     .isEqualTo(1);
         }
-        assertRefused(ErrorCode.LIMIT_REACHED, () -> queueService.configure(name, Mode.EITHER, Map.of()));
-        assertThat(queueService.configure(text("a"), Mode.EITHER, Map.of()).rejection())
+        assertRefused(ErrorCode.LIMIT_REACHED, () -> queueService.configure(name, ConfigureMode.EITHER, Map.of()));
+        assertThat(queueService
+                        .configure(text("a"), ConfigureMode.EITHER, Map.of())
+                        .rejection())
                 .isNull();
-        assertThat(queueService.names(null, 2, _ -> true)).containsExactly(new byte[] {'a'}, new byte[] {'b'});
-        assertThat(queueService.names(new byte[] {'b'}, 2, _ -> true)).containsExactly(new byte[] {'c'});
+        assertThat(queueService.listNames(null, 2, _ -> true)).containsExactly(new byte[] {'a'}, new byte[] {'b'});
+        assertThat(queueService.listNames(new byte[] {'b'}, 2, _ -> true)).containsExactly(new byte[] {'c'});
     }
 
     @Test
     void cursorPaginationReturnsEveryDeadLetterOnceInOrder() {
-        queueService.configure(name, Mode.CREATE, Map.of());
+        queueService.configure(name, ConfigureMode.CREATE, Map.of());
         queueService.beginPublish(name);
         for (int i = 0; i < 5; i++) {
             queueService.add(name);
@@ -273,25 +276,25 @@ final class QueueServiceTest {
         List<Long> ids = receive("c", 5, 0, false);
         queueService.beginReject(name, null);
         ids.forEach(id -> queueService.addDelivery(id, 1));
-        queueService.settle();
+        queueService.executeBatch();
         List<Long> read = new ArrayList<>();
         OperationResultSink sink = letter -> read.add(QueueMessageBlock.id(letter));
-        long cursor = queueService.deadLetters(name, 0, 2, sink);
+        long cursor = queueService.visitDeadLetters(name, 0, 2, sink);
         assertThat(read).containsExactly(1L, 2L);
-        cursor = queueService.deadLetters(name, cursor, 3, sink);
+        cursor = queueService.visitDeadLetters(name, cursor, 3, sink);
         assertThat(read).containsExactly(1L, 2L, 3L, 4L, 5L);
         assertThat(cursor).isZero();
-        assertThat(queueService.message(
+        assertThat(queueService.visitMessage(
                         name,
                         3,
                         message -> assertThat(QueueMessageBlock.state(message)).isEqualTo(QueueMessageState.DEAD)))
                 .isTrue();
-        assertThat(queueService.message(name, 6, _ -> {})).isFalse();
+        assertThat(queueService.visitMessage(name, 6, _ -> {})).isFalse();
     }
 
     @Test
     void handleToLargePayloadStaysReadableAfterItsMessageIsRemovedFromTheQueue() {
-        queueService.configure(name, Mode.CREATE, Map.of());
+        queueService.configure(name, ConfigureMode.CREATE, Map.of());
         queueService.beginPublish(name);
         NativeByteString payload = text("x".repeat(50_000));
         queueService.add(payload);
@@ -301,30 +304,30 @@ final class QueueServiceTest {
         try (LargeValueHandle value = held.getFirst()) {
             long copy = arena.allocate(50_000).address();
             value.copy(0, 50_000, copy);
-            assertThat(RawMemory.same(payload.address(), copy, 50_000)).isTrue();
+            assertThat(RawMemory.contentEquals(payload.address(), copy, 50_000)).isTrue();
         }
     }
 
     @Test
     void fullMemoryRejectsPublishButAllowsReceiveAndAck() {
         QueueService bounded = commands(20_000);
-        bounded.configure(name, Mode.CREATE, Map.of());
+        bounded.configure(name, ConfigureMode.CREATE, Map.of());
         NativeByteString payload = text("x".repeat(1_000));
         ShardAccessor access = bounded.access();
         assertRefused(ErrorCode.OUT_OF_MEMORY, () -> {
             for (int i = 0; i < 100; i++) {
-                access.tick();
+                access.refreshClockAndBudget();
                 bounded.beginPublish(name);
                 bounded.add(payload);
                 bounded.publish();
             }
         });
-        access.tick();
+        access.refreshClockAndBudget();
         List<Long> ids = new ArrayList<>();
         bounded.receive(name, name, 100, 0, false, message -> ids.add(QueueMessageBlock.id(message)));
         assertThat(ids).hasSizeGreaterThan(10);
         bounded.beginAck(name);
         ids.forEach(id -> bounded.addDelivery(id, 0));
-        assertThat(bounded.settle().number()).isEqualTo(ids.size());
+        assertThat(bounded.executeBatch().number()).isEqualTo(ids.size());
     }
 }

@@ -13,8 +13,8 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.QueueOperation.Mode;
-import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperation.ConfigureMode;
+import io.synap.protocol.operation.QueueOperation.PurgeScope;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.Eventually;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -66,7 +66,7 @@ final class QueueSubscriptionTest {
             Clock.systemUTC(),
             new SplittableRandom(1));
     private final ExpirySweeper expiry = new ExpirySweeper(node, 10, 1000);
-    private final QueueService queueService = new QueueService(node.newAccess(), LIMITS);
+    private final QueueService queueService = new QueueService(node.newAccessor(), LIMITS);
     private final NativeByteString queue = new NativeByteString().set("jobs");
     private final NativeByteString text = new NativeByteString();
     private final List<Loop> loops = List.of(new Loop(), new Loop());
@@ -74,7 +74,7 @@ final class QueueSubscriptionTest {
     /** An event loop with its own shard accessor and subscription source. */
     private final class Loop {
         final EventExecutor executor = new DefaultEventExecutor();
-        final ShardAccessor access = node.newAccess();
+        final ShardAccessor access = node.newAccessor();
         final QueueHandlerRegistry queues;
         final SubscriptionSource source;
 
@@ -107,12 +107,12 @@ final class QueueSubscriptionTest {
     }
 
     private void configure(Map<QueueSetting, Long> settings) {
-        queueService.access().tick();
-        queueService.configure(queue, Mode.EITHER, settings);
+        queueService.access().refreshClockAndBudget();
+        queueService.configure(queue, ConfigureMode.EITHER, settings);
     }
 
     private void publish(String... payloads) {
-        queueService.access().tick();
+        queueService.access().refreshClockAndBudget();
         queueService.beginPublish(queue);
         for (String payload : payloads) {
             text.set(payload);
@@ -130,16 +130,16 @@ final class QueueSubscriptionTest {
     }
 
     private void ack(long... ids) {
-        queueService.access().tick();
+        queueService.access().refreshClockAndBudget();
         queueService.beginAck(queue);
         for (long id : ids) {
             queueService.addDelivery(id, 0);
         }
-        queueService.settle();
+        queueService.executeBatch();
     }
 
     private List<Long> receive(int most) {
-        queueService.access().tick();
+        queueService.access().refreshClockAndBudget();
         QueueMessageCopyBuffer messages = new QueueMessageCopyBuffer(queueService);
         text.set("other");
         queueService.receive(queue, text, most, 30_000, false, messages);
@@ -201,8 +201,8 @@ final class QueueSubscriptionTest {
         awaitIds(client, "1", "2", "3", "4", "5");
         queueService.beginExtend(queue, 60_000);
         queueService.addDelivery(5, 1);
-        queueService.settle();
-        queueService.purge(queue, Scope.ALL);
+        queueService.executeBatch();
+        queueService.purge(queue, PurgeScope.ALL);
         publish("last");
         awaitIds(client, "1", "2", "3", "4", "5", "11");
     }
@@ -229,7 +229,7 @@ final class QueueSubscriptionTest {
         awaitIds(client, "1");
         queueService.beginExtend(queue, 1);
         queueService.addDelivery(1, 1);
-        assertThat(queueService.settle().itemError(0)).isNull();
+        assertThat(queueService.executeBatch().itemError(0)).isNull();
         awaitIds(client, "1", "2");
     }
 
@@ -308,9 +308,9 @@ final class QueueSubscriptionTest {
         RecordingSubscriptionSink client = loop.client(100);
         client.open(loop.source, "{'queue':'jobs','prefetch':1,'lease_ms':600000}");
         awaitIds(client, "1");
-        client.run(() -> loop.access.coalesceWakeUpsOn(loop.executor));
+        client.run(() -> loop.access.bindToEventLoop(loop.executor));
 
-        ShardAccessor script = node.newAccess();
+        ShardAccessor script = node.newAccessor();
         script.begin(1L << HashSlots.shardOf(queue.toArray()));
         ShardTransaction paused = script.pause();
         client.close();
@@ -338,12 +338,12 @@ final class QueueSubscriptionTest {
 
     @Test
     void pausedQueueDeliversOnlyAfterResume() {
-        queueService.pause(queue, true);
+        queueService.setPaused(queue, true);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs'}");
         publish("a");
         assertThat(client.events()).isEmpty();
-        queueService.pause(queue, false);
+        queueService.setPaused(queue, false);
         awaitIds(client, "1");
     }
 
@@ -393,7 +393,7 @@ final class QueueSubscriptionTest {
         Loop loop = loops.get(random.nextInt(2));
         Random own = new Random(random.nextLong());
         int prefetch = 1 + random.nextInt(10);
-        QueueService elsewhere = new QueueService(node.newAccess(), LIMITS);
+        QueueService elsewhere = new QueueService(node.newAccessor(), LIMITS);
         NativeByteString name = new NativeByteString().set("jobs");
         Map<String, Long> inHand = new HashMap<>();
         RecordingSubscriptionSink client =
@@ -420,7 +420,7 @@ final class QueueSubscriptionTest {
     /** Settles one delivery. Returns true if it is no longer in flight, including when its lease has expired. */
     private static boolean settle(
             QueueService queueService, NativeByteString queue, String receipt, int how, Set<String> acked) {
-        queueService.access().tick();
+        queueService.access().refreshClockAndBudget();
         if (how == 0) {
             queueService.beginNack(queue, 0, null);
         } else {
@@ -428,7 +428,7 @@ final class QueueSubscriptionTest {
         }
         String id = receipt.substring(0, receipt.indexOf('-'));
         queueService.addDelivery(Long.parseLong(id), Integer.parseInt(receipt.substring(id.length() + 1)));
-        var outcome = queueService.settle();
+        var outcome = queueService.executeBatch();
         if (how > 0 && outcome.itemError(0) == null) {
             acked.add(id);
         }

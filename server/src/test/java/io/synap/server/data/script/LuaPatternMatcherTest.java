@@ -38,7 +38,7 @@ final class LuaPatternMatcherTest {
             Throwable thrown = catchThrowable(
                     () -> Objects.requireNonNull(all.get(function)).call(frame));
 
-            assertThat(control.reason()).isEqualTo(ScriptStopReason.MEMORY);
+            assertThat(control.stopReason()).isEqualTo(ScriptStopReason.MEMORY);
             assertThat(control.usedBytes()).isLessThanOrEqualTo(BYTES_MAX + SUBJECT_BYTES);
             assertThat(thrown).isInstanceOf(LuaError.class);
         } finally {

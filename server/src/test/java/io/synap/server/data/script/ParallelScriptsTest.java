@@ -188,7 +188,7 @@ class ParallelScriptsTest {
         first.call("XADD", room, "*", "f", "v");
         OperationBatch batch = new OperationBatch();
         batch.add(new CreateGroup(Bytes.utf8(group), Source.ROOM, Bytes.utf8(room), 1, Strategy.STICKY, 1000));
-        ShardAccessor access = server.node().newAccess();
+        ShardAccessor access = server.node().newAccessor();
         assertThat(access.batches().writeAll(batch, 0)).isTrue();
         access.endBatch();
     }
@@ -203,7 +203,7 @@ class ParallelScriptsTest {
 
     /** No script starts after another has yielded, so both are kept waiting for their shards first. */
     private void startTogether(List<String> ofA, List<String> ofB) throws IOException {
-        ShardAccessor access = server.node().newAccess();
+        ShardAccessor access = server.node().newAccessor();
         access.begin(shardOf("a") | shardOf("b"));
         try {
             first.send(RawRespConnection.encode(ofA));

@@ -81,7 +81,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     @Test
     void blockedXreadIsServedWhenAnOnDiskStreamIsRenamedToTheAwaitedKey() throws IOException {
         RespClient reader = server.send("XREAD COUNT 3 BLOCK 0 STREAMS none next 0 0");
-        Eventually.until(() -> server.node().waiters().count(TestCluster.shardOf("next")) > 0);
+        Eventually.until(() -> server.node().waiters().waiterCount(TestCluster.shardOf("next")) > 0);
         server.call("RENAME r next");
         assertThat(reader.receive()).isEqualTo(List.of(List.of("next", entries(0, 3))));
     }

@@ -219,7 +219,7 @@ final class PendingEventMemoryTest {
                 : call("XREADGROUP GROUP g d BLOCK 0 STREAMS room >"));
         Thread.startVirtualThread(waiting);
         int shard = HashSlots.shardOf("room".getBytes(StandardCharsets.UTF_8));
-        Eventually.until(() -> server.node().waiters().count(shard) == 1);
+        Eventually.until(() -> server.node().waiters().waiterCount(shard) == 1);
 
         try (RespClient other = new RespClient(server.respPort())) {
             other.call(relief.split(" "));

@@ -52,7 +52,7 @@ final class StreamServiceTest {
             budget,
             Clock.fixed(Instant.ofEpochMilli(5_000), ZoneOffset.UTC),
             new SplittableRandom(1));
-    private final ShardAccessor access = node.newAccess();
+    private final ShardAccessor access = node.newAccessor();
     private final StreamService streams = new StreamService(access, EVENT_BYTES_MAX);
     private final SharedGroupService groups =
             new SharedGroupService(access, new SharedGroupLimits(2, 10, 1_000, 10_000, 1 << 20));
@@ -83,8 +83,8 @@ final class StreamServiceTest {
 
     private StreamRoom open(String room) {
         Text name = text(room);
-        @Nullable StreamRoom found = streams.open(name);
-        streams.close();
+        @Nullable StreamRoom found = streams.lockAndFindRoom(name);
+        streams.unlock();
         if (found == null) {
             throw new AssertionError("no room " + room);
         }
@@ -131,7 +131,7 @@ final class StreamServiceTest {
                 List.of(new EventId(EventId.Kind.EXPLICIT, millis, number), new EventId(EventId.Kind.EXPLICIT, 1, 1)));
         assertThat(removed.number()).isEqualTo(1);
         assertThat(removed.itemError(1)).isEqualTo(ErrorCode.EVENT_NOT_FOUND);
-        assertThat(streams.setId(name, new StreamIdCodec().set(9_000, 1), 50, new StreamIdCodec().set(8_000, 0))
+        assertThat(streams.setLastId(name, new StreamIdCodec().set(9_000, 1), 50, new StreamIdCodec().set(8_000, 0))
                         .applied())
                 .isTrue();
         assertThat(open("r").entriesAdded()).isEqualTo(50);
@@ -159,7 +159,7 @@ final class StreamServiceTest {
         StreamService empty = begin("r");
         assertThatThrownBy(() -> empty.append(ShardAccessor.noSink())).isInstanceOf(SynapException.class);
         budget.change(1, EvictionPolicy.NOEVICTION);
-        access.tick();
+        access.refreshClockAndBudget();
         begin("r").beginEvent();
         field("data", "x");
         assertThatThrownBy(() -> streams.append(ShardAccessor.noSink()))
@@ -200,7 +200,7 @@ final class StreamServiceTest {
         streams.append(ShardAccessor.noSink());
         create("r", "g");
         budget.change(1, EvictionPolicy.NOEVICTION);
-        access.tick();
+        access.refreshClockAndBudget();
         Text room = text("r");
         Text group = text("g");
         assertThat(groups.deliveries()
@@ -208,7 +208,7 @@ final class StreamServiceTest {
                         .number())
                 .isEqualTo(1);
         groups.deliveries().beginAck(room, group).addDelivery(0, 0);
-        assertThat(groups.deliveries().settle().number()).isEqualTo(1);
+        assertThat(groups.deliveries().executeBatch().number()).isEqualTo(1);
         assertRefused(ErrorCode.OUT_OF_MEMORY, () -> create("r", "another"));
     }
 

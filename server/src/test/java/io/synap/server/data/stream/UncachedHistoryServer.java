@@ -171,7 +171,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
 
     /** Erases the removed events from one run of the room's shard; false if none has any. */
     boolean reseal(String room) {
-        ShardAccessor access = node().newAccess();
+        ShardAccessor access = node().newAccessor();
         try {
             return node().history()
                     .sealer()

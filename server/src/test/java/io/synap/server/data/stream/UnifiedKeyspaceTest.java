@@ -275,7 +275,7 @@ class UnifiedKeyspaceTest {
                 : call("XREADGROUP GROUP g d BLOCK 0 STREAMS full >"));
         Thread.startVirtualThread(waiting);
         int shard = HashSlots.shardOf("full".getBytes(StandardCharsets.UTF_8));
-        Eventually.until(() -> waiting.isDone() || server.node().waiters().count(shard) == 1);
+        Eventually.until(() -> waiting.isDone() || server.node().waiters().waiterCount(shard) == 1);
 
         http("POST /streams/full/groups/g/" + settle + " {\"receipts\":[\"0\"]}");
 

@@ -112,7 +112,8 @@ class AlertChannelsTest {
     }
 
     @Test
-    void webhookDeliveryToAServerWithAnUntrustedCertificateFailsAndReportsTheTlsError(@TempDir Path folder) throws Exception {
+    void webhookDeliveryToAServerWithAnUntrustedCertificateFailsAndReportsTheTlsError(@TempDir Path folder)
+            throws Exception {
         TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("hook", Duration.ofDays(1), "127.0.0.1");
         PemKeyCertOptions key = new PemKeyCertOptions()

@@ -32,7 +32,7 @@ public final class AlertFixture implements AutoCloseable {
     }
 
     public static ExtensionRuntime runtime() {
-        return SERVER.extensions().runtime();
+        return SERVER.extensions().getOrStartRuntime();
     }
 
     LogServerFixture.Answer post(String below, String json) {
@@ -59,7 +59,8 @@ public final class AlertFixture implements AutoCloseable {
         SERVER.post("/api/v1/projects/" + id + "/logs", String.join("\n", lines))
                 .ok();
         // The worker commits a command at once, and with it all that is before it.
-        assertThat(rooms.sendControlMessage(MiningControlMessage.FORGET_SOURCE, new byte[0], Duration.ofMinutes(1)))
+        assertThat(rooms.sendControlMessageAndWait(
+                        MiningControlMessage.FORGET_SOURCE, new byte[0], Duration.ofMinutes(1)))
                 .isTrue();
         Eventually.until(() -> rooms.backlog().length() == 0);
     }

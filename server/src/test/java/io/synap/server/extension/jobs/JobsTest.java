@@ -83,7 +83,7 @@ class JobsTest {
 
     @Test
     void attemptsMadeWhileTheJobServiceIsStoppedAreCounted() {
-        JobService service = SERVER.extensions().runtime().get(JobService.class);
+        JobService service = SERVER.extensions().getOrStartRuntime().get(JobService.class);
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String done = jobs.run("{}");
@@ -123,7 +123,7 @@ class JobsTest {
 
     @Test
     void redrivingDeadLetteredJobsDoesNotChangeTheStatusOfOtherDeadJobs() {
-        JobService service = SERVER.extensions().runtime().get(JobService.class);
+        JobService service = SERVER.extensions().getOrStartRuntime().get(JobService.class);
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = List.of(jobs.run("{}"), jobs.run("{}"), jobs.run("{}"));
         ids.forEach(_ -> jobs.queues.reject(jobs.receive(), "first"));
@@ -266,7 +266,7 @@ class JobsTest {
                     ((HttpAndMailTransport.Receiver) arguments[5]).onHeaders(204, Map.of());
                     return CompletableFuture.completedFuture(true);
                 });
-        JobService service = SERVER.extensions().runtime().get(JobService.class);
+        JobService service = SERVER.extensions().getOrStartRuntime().get(JobService.class);
         JobService own = new JobService(
                 SERVER.store(),
                 SERVER.component(JobSettings.class),

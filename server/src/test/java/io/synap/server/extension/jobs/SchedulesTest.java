@@ -59,7 +59,7 @@ class SchedulesTest {
     }
 
     private static JobService service() {
-        return SERVER.extensions().runtime().get(JobService.class);
+        return SERVER.extensions().getOrStartRuntime().get(JobService.class);
     }
 
     private void create(String settings) {

@@ -205,7 +205,7 @@ class DailyIndexTest {
                     () -> server.store().rooms(project).records().history().sealedBytes() > 0);
             // Sealing stops, so that the next record stays in memory, and the snapshot waits for the files.
             server.send("PUT", shop.path(""), "{\"memory_bytes\":0}").ok();
-            server.server().persistence().snapshots().snapshotNow().join();
+            server.server().persistence().snapshots().requestSnapshot().join();
             clock.now = START.plus(Duration.ofDays(1));
             shop.upload(recordTime(0) + " INFO late");
             shop.await(151);

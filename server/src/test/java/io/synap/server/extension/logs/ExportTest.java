@@ -274,9 +274,10 @@ class ExportTest {
     @Test
     void exportIsMarkedIncompleteIfRecordsAreRemovedMidStream() throws IOException {
         LogProjectRooms rooms = server.store().rooms(analyses.project());
-        byte[] event = LogRecord.encode(List.of(new LogRecord(ParsedLogEntry.unparsed("a".repeat(2000)), "", "")));
+        byte[] event =
+                LogRecord.encodeJsonLines(List.of(new LogRecord(ParsedLogEntry.unparsed("a".repeat(2000)), "", "")));
         for (int i = 0; i < 500; i++) {
-            var _ = rooms.records().publish(NewEvent.of(event).type(LogRecord.TYPE));
+            var _ = rooms.records().publish(NewEvent.of(event).type(LogRecord.EVENT_TYPE));
         }
         String request = "losing-" + analyses.project();
         // 100 MB are more than all buffers take, so the server waits for this client.

@@ -25,7 +25,7 @@ class FullMemoryTest {
     @Test
     void builtInJobWaitsForMemoryWithoutUsingUpAttempts() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
-            JobService service = server.extensions().runtime().get(JobService.class);
+            JobService service = server.extensions().getOrStartRuntime().get(JobService.class);
             service.stop();
             String type = "/api/v1/jobs/HEALTH_CHECK";
             String id = server.post(type + "/run", "").ok().path("id").asText();
@@ -53,7 +53,7 @@ class FullMemoryTest {
     @Test
     void pendingLogLinesAndQueuedJobsAreStillProcessedAtMaxmemory() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.worker_threads=0")) {
-            JobService jobs = server.extensions().runtime().get(JobService.class);
+            JobService jobs = server.extensions().getOrStartRuntime().get(JobService.class);
             jobs.stop();
             String id = server.post("/api/v1/jobs/CLEANUP_LOGS/run", "")
                     .ok()
@@ -240,7 +240,7 @@ class FullMemoryTest {
             server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
             server.post(channels, "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"alerts\"}")
                     .ok();
-            ExtensionRuntime analysis = server.extensions().runtime();
+            ExtensionRuntime analysis = server.extensions().getOrStartRuntime();
             analysis.stop();
             server.client().queues().blocking().forceDelete("{logs}:notifications:shop:ops");
             exceedReserve(server);

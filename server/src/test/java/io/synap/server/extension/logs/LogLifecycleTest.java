@@ -37,7 +37,7 @@ class LogLifecycleTest {
         try (LogServerFixture first = start("data", "logs.worker_threads=0")) {
             assertThat(first.get("/api/v1/streams").status()).isEqualTo(200);
             assertThat(first.get("/shared/x").code()).isEqualTo("SHARE_NOT_FOUND");
-            assertThat(first.extensions().isUsed()).isFalse();
+            assertThat(first.extensions().isRuntimeCreated()).isFalse();
 
             var _ = first.post("/api/v1/projects", "{\"id\":\"a\"}").ok();
             var _ = first.post(LINES, "one\ntwo\n").ok();
@@ -83,7 +83,7 @@ class LogLifecycleTest {
             assertThat(server.get("/api/v1/projects").toString())
                     .startsWith("501")
                     .contains("logs.enabled");
-            assertThat(server.extensions().isUsed()).isFalse();
+            assertThat(server.extensions().isRuntimeCreated()).isFalse();
         }
     }
 }

@@ -131,7 +131,8 @@ class LogSourcesTest {
 
         server.delete(path("/web?hard=true")).ok();
         assertThat(server.get(path("?deleted=true")).ok().path("data")).isEmpty();
-        until(() -> assertThat(server.store().rooms(project).sources()).isEmpty());
+        until(() ->
+                assertThat(server.store().rooms(project).readSourceProgress()).isEmpty());
     }
 
     @ParameterizedTest

@@ -235,19 +235,19 @@ class LogTailTest {
         }
 
         List<LiveTailSubscription.Update> next() throws InterruptedException {
-            tail.next();
+            tail.requestUpdates();
             List<LiveTailSubscription.Update> updates = received.take();
             assertThat(updates).as("the tail has ended").isNotEmpty();
             return updates;
         }
 
         @Override
-        public void updates(List<LiveTailSubscription.Update> updates) {
+        public void onUpdates(List<LiveTailSubscription.Update> updates) {
             received.add(updates);
         }
 
         @Override
-        public void ended(SynapException reason) {
+        public void onEnded(SynapException reason) {
             received.add(List.of());
         }
     }

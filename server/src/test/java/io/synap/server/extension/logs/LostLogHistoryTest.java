@@ -56,7 +56,7 @@ class LostLogHistoryTest {
             fill(first, "uploaded");
             purgedFile = fill(first, "purged");
             // Without it, recovery would write the files again.
-            first.server().persistence().snapshots().snapshotNow().join();
+            first.server().persistence().snapshots().requestSnapshot().join();
         }
         IOUtils.rm(folder.resolve("history"), folder.resolve("log-index"));
         server = start();

@@ -79,8 +79,9 @@ class NativeBatchIngestTest {
         assertThat(bodies(project, 4))
                 .map(String::length)
                 .containsExactly(1, LogLineReader.LINE_BYTES_MAX, LogLineReader.LINE_BYTES_MAX, 1);
-        Eventually.until(() -> server.store().rooms(project).sources().containsKey("shop"));
-        assertThat(server.store().rooms(project).sources())
+        Eventually.until(
+                () -> server.store().rooms(project).readSourceProgress().containsKey("shop"));
+        assertThat(server.store().rooms(project).readSourceProgress())
                 .extractingByKey("shop")
                 .satisfies(shop -> assertThat(shop.problems())
                         .containsEntry("rejected", 1L)

@@ -66,10 +66,10 @@ final class ProjectSeeder {
                         .value(),
                 ObjectNode.class);
         List<RoomEvent<byte[]>> result =
-                project.results().read(ReadOptions.from(From.first())).events();
+                project.analysisResults().read(ReadOptions.from(From.first())).events();
         for (int next = 0; next < ANALYSES; ) {
             long offset = project.analyses().info().nextOffset();
-            long resultOffset = project.results().info().nextOffset();
+            long resultOffset = project.analysisResults().info().nextOffset();
             List<NewEvent<byte[]>> states = new ArrayList<>();
             List<NewEvent<byte[]>> results = new ArrayList<>();
             for (; next < ANALYSES && states.size() < 100; next++) {
@@ -80,7 +80,7 @@ final class ProjectSeeder {
                 results.add(NewEvent.of(result.getFirst().value()).key(id));
                 results.add(NewEvent.of(result.getLast().value()).key(id + "/inventory"));
             }
-            project.results().publishAll(results);
+            project.analysisResults().publishAll(results);
             project.analyses().publishAll(states);
         }
         return analyses.get(state.path("id").asText());

@@ -124,14 +124,15 @@ class ReplayTest {
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
         HttpCaptureStore captureStore = lab.server
                 .extensions()
-                .runtime()
+                .getOrStartRuntime()
                 .get(ApiMonitoringService.class)
                 .captureStore();
-        assertThat(captureStore.find(project, "c1", Set.of(), 9))
-                .isEqualTo(captureStore.find(project, "", Set.of("r1"), 9))
+        assertThat(captureStore.findRelatedSummaries(project, "c1", Set.of(), 9))
+                .isEqualTo(captureStore.findRelatedSummaries(project, "", Set.of("r1"), 9))
                 .extracting(found -> found.get("id").asText())
                 .containsExactly(id);
-        assertThat(captureStore.find(project, "", Set.of("", "c1"), 9)).isEmpty();
+        assertThat(captureStore.findRelatedSummaries(project, "", Set.of("", "c1"), 9))
+                .isEmpty();
 
         String next = store(LOGIN);
         lab.send("DELETE", "/replay/" + id, "").ok();

@@ -125,7 +125,7 @@ class RequestWindowsTest {
         }
         assertThat(traffic.project
                         .rooms
-                        .room(LogProjectRooms.windows("open", id))
+                        .room(LogProjectRooms.metricWindowsRoomName("open", id))
                         .info()
                         .length())
                 .isOne();

@@ -47,7 +47,7 @@ class CollectionRestartTest {
                         .contains("elements=[Text[value=b]]");
                 if (start == 2) {
                     assertThat(recordsWithReplies(server.log())).containsExactly(3, 2);
-                    var _ = server.persistence().snapshots().snapshotNow().join();
+                    var _ = server.persistence().snapshots().requestSnapshot().join();
                 }
             } finally {
                 server.close();
@@ -74,7 +74,7 @@ class CollectionRestartTest {
             Eventually.until(() -> server.node()
                     .engine()
                     .shard(HashSlots.shardOf(new byte[] {'k'}))
-                    .locking()
+                    .shardLock()
                     .isHeldLong());
             assertThat(server.stop()).isTrue();
         } finally {
@@ -97,10 +97,10 @@ class CollectionRestartTest {
     /** The number of operations in each record that has a reply. */
     private static List<Integer> recordsWithReplies(OperationLog log) throws IOException {
         List<Integer> sizes = new ArrayList<>();
-        try (WalTailer tailer = log.follow(log.oldest())) {
-            while (tailer.next(log.readableEnd())) {
-                if (EncodedOperation.type(tailer.operation()) == OperationType.REMEMBER) {
-                    sizes.add(tailer.parts());
+        try (WalTailer tailer = log.openTailer(log.oldestSequences())) {
+            while (tailer.next(log.pollReadableEnd())) {
+                if (EncodedOperation.type(tailer.operationAddress()) == OperationType.REMEMBER) {
+                    sizes.add(tailer.partCount());
                 }
             }
         }

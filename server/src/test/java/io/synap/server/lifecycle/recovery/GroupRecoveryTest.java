@@ -52,10 +52,10 @@ class GroupRecoveryTest {
         try (RespClient client = new RespClient(server.respPort())) {
             TopicService topicService = commands(server);
             topicService.createTopic(TOPIC, 3, new Settings(null, null, null, null));
-            topicService.groups().create(GROUP, Source.TOPIC, TOPIC, 3, Strategy.STICKY, SESSION_MILLIS);
-            long generation = topicService.groups().join(GROUP, MEMBER, 0, 0);
-            topicService.groups().commit(GROUP, MEMBER, generation, List.of(new PartitionOffset(1, 0)));
-            before = topicService.groups().get(GROUP);
+            topicService.consumerGroups().create(GROUP, Source.TOPIC, TOPIC, 3, Strategy.STICKY, SESSION_MILLIS);
+            long generation = topicService.consumerGroups().join(GROUP, MEMBER, 0, 0);
+            topicService.consumerGroups().commitOffsets(GROUP, MEMBER, generation, List.of(new PartitionOffset(1, 0)));
+            before = topicService.consumerGroups().get(GROUP);
             if (snapshot) {
                 assertThat(client.call("SAVE")).isEqualTo("OK");
             }
@@ -69,17 +69,17 @@ class GroupRecoveryTest {
         TestServer again = TestServer.of(ServerInternals.startWithClock(config(), later));
         try {
             TopicService topicService = commands(again);
-            ExclusiveGroupState after = topicService.groups().get(GROUP);
+            ExclusiveGroupState after = topicService.consumerGroups().get(GROUP);
             assertThat(after.generation()).isEqualTo(before.generation());
             assertThat(after.committed()).isEqualTo(before.committed());
             MemberState member = after.members().getFirst();
             assertThat(member.partitions()).containsExactly(0, 1, 2);
             assertThat(member.sessionDeadline()).isGreaterThanOrEqualTo(started + SESSION_MILLIS);
             assertThat(topicService
-                            .groups()
-                            .commit(GROUP, MEMBER, after.generation(), List.of(new PartitionOffset(2, 0))))
+                            .consumerGroups()
+                            .commitOffsets(GROUP, MEMBER, after.generation(), List.of(new PartitionOffset(2, 0))))
                     .isEqualTo(before.generation());
-            assertThat(topicService.partition(TOPIC, 2).nextOffset()).isZero();
+            assertThat(topicService.partitionStats(TOPIC, 2).nextOffset()).isZero();
         } finally {
             again.close();
         }
@@ -94,27 +94,27 @@ class GroupRecoveryTest {
             client.call("XADD", "ledger", "*", "n", "1");
             client.call("XADD", "kept", "*", "n", "1");
             TopicService topicService = commands(server);
-            topicService.groups().create(GROUP, Source.ROOM, room, 1, Strategy.RANGE, SESSION_MILLIS);
-            topicService.groups().create(MEMBER, Source.ROOM, other, 1, Strategy.RANGE, SESSION_MILLIS);
+            topicService.consumerGroups().create(GROUP, Source.ROOM, room, 1, Strategy.RANGE, SESSION_MILLIS);
+            topicService.consumerGroups().create(MEMBER, Source.ROOM, other, 1, Strategy.RANGE, SESSION_MILLIS);
             assertThat(client.call("DEL", "ledger", "none")).isEqualTo(1L);
             assertThat(client.call("DEL", "ledger")).isEqualTo(0L);
-            assertThat(topicService.groups().find(GROUP)).isNull();
+            assertThat(topicService.consumerGroups().find(GROUP)).isNull();
         } finally {
             server.close();
         }
         TestServer again = TestServer.of(SynapServer.start(config()));
         try {
             TopicService topicService = commands(again);
-            assertThat(topicService.find(room)).isNull();
-            assertThat(topicService.groups().find(GROUP)).isNull();
-            assertThat(topicService.groups().find(MEMBER)).isNotNull();
+            assertThat(topicService.findLocalRoomStats(room)).isNull();
+            assertThat(topicService.consumerGroups().find(GROUP)).isNull();
+            assertThat(topicService.consumerGroups().find(MEMBER)).isNotNull();
         } finally {
             again.close();
         }
     }
 
     private static TopicService commands(TestServer server) {
-        return new TopicService(server.node().newAccess(), TopicLimits.DEFAULTS);
+        return new TopicService(server.node().newAccessor(), TopicLimits.DEFAULTS);
     }
 
     private SynapConfig config() {

@@ -50,12 +50,16 @@ enum PausePoint {
     TRANSFER_RECEIVE(
             "org/apache/ratis/server/impl/RaftServerImpl", "startLeaderElection", Target.FOLLOWERS, Trigger.DRAIN),
     /** The other group has almost all of the shard, and this one stops serving it. */
-    MIGRATION_FREEZE("io/synap/server/cluster/sharding/MigrationSource", "startCutover", Target.LEADER, Trigger.SHARD_OUT),
+    MIGRATION_FREEZE(
+            "io/synap/server/cluster/sharding/MigrationSource", "startCutover", Target.LEADER, Trigger.SHARD_OUT),
     /** The shard is frozen, and the leader lets the other group serve it. */
     MIGRATION_HANDOVER(
-            "io/synap/server/cluster/sharding/MigrationSource", "addOperationsUntil", Target.LEADER, Trigger.SHARD_OUT),
+            "io/synap/server/cluster/sharding/MigrationSource",
+            "awaitAndAddOperationsUntil",
+            Target.LEADER,
+            Trigger.SHARD_OUT),
     /** The member has checked that it leads, and loads a piece of a shard. */
-    MIGRATION_LOAD("io/synap/server/cluster/sharding/MigrationTarget", "receiveChunk", Target.LEADER, Trigger.SHARD_IN),
+    MIGRATION_LOAD("io/synap/server/cluster/sharding/MigrationTarget", "handleChunk", Target.LEADER, Trigger.SHARD_IN),
     /** The leader's timer has fired, and it checks that a quorum still answers. */
     QUORUM_CHECK("org/apache/ratis/server/impl/LeaderStateImpl", "checkLeadership", Target.LEADER, Trigger.WRITE);
 

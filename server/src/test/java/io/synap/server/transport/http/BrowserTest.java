@@ -145,7 +145,7 @@ final class BrowserTest {
         Process browser = browser(profile, "http://localhost:" + pages.port() + "/page");
         try {
             Eventually.until(() -> server.ask("GET /clients", "").contains("'events':'/api/v1/pubsub/live'"));
-            server.pubSub.publish(server.pubSub.message(
+            server.pubSub.publish(server.pubSub.createMessage(
                     "orders.new".getBytes(StandardCharsets.UTF_8),
                     "{\"total\":12}".getBytes(StandardCharsets.UTF_8),
                     Map.of()));

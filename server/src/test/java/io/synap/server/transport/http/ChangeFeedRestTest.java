@@ -88,7 +88,7 @@ final class ChangeFeedRestTest {
                     "GET /api/v1/changes?match=b&wait_ms=20000",
                     "",
                     HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
-            Eventually.until(() -> server.feed().subscribers() == 1);
+            Eventually.until(() -> server.feed().subscriberCount() == 1);
             var _ = server.send("PUT /api/v1/kv/a", "1");
             var _ = server.send("PUT /api/v1/kv/b", "2");
             assertThat(page.get(20, TimeUnit.SECONDS).body()).contains("\"name\":\"b\"");

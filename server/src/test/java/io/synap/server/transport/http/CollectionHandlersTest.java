@@ -65,7 +65,7 @@ class CollectionHandlersTest {
         for (CollectionCommandSamples.Line line : CollectionCommandSamples.lines()) {
             var spec = CommandCatalogue.get(line.command());
             boolean twice = repeats
-                    && spec.retry() == RetrySafety.IN_SESSION
+                    && spec.retrySafety() == RetrySafety.IN_SESSION
                     && !line.request().contains("client_id");
             long own = twice ? ++number : 0;
             for (int i = 0; i < (twice ? 2 : 1); i++) {

@@ -20,7 +20,7 @@ final class CommandContractChecker {
     static List<String> differences(CommandSpec command, JsonNode payload, JsonNode result) {
         List<String> wrong = new ArrayList<>();
         Set<String> known = new HashSet<>(ANYWHERE);
-        command.names().forEach(name -> known.add(name.argument()));
+        command.resourceArguments().forEach(name -> known.add(name.argument()));
         payload.fieldNames().forEachRemaining(name -> {
             if (!known.contains(name) && !command.argumentSchema().accepts(name)) {
                 wrong.add(command + " takes " + name);

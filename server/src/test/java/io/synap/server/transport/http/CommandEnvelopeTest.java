@@ -244,7 +244,7 @@ final class CommandEnvelopeTest {
     void everyNamedCommandInTheCatalogueHasARegisteredHandler() {
         assertThat(TestRoutes.commands().names())
                 .containsExactlyInAnyOrderElementsOf(CommandCatalogue.ALL.stream()
-                        .filter(CommandSpec::isNamed)
+                        .filter(CommandSpec::isCallableByName)
                         .map(CommandSpec::name)
                         .toList());
     }

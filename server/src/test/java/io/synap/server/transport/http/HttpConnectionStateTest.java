@@ -39,15 +39,15 @@ final class HttpConnectionStateTest {
                 new HttpConnectionState(Runnable::run, 1, plain(), TrustedProxies.NONE, false, 0, client);
         List<HttpConnectionState> closed = new ArrayList<>();
 
-        state.enter(Phase.BUSY, 0);
+        state.enterPhase(Phase.BUSY, 0);
         state.markAccountChange();
         permissions = EffectivePermissions.NONE;
-        state.addOverdue(HttpServerFixture.LIMITS, 0, closed);
+        state.collectIfTimedOutOrRevoked(HttpServerFixture.LIMITS, 0, closed);
         assertThat(closed).isEmpty();
 
-        state.enter(Phase.IDLE, 0);
-        state.enter(Phase.BUSY, 0);
-        state.addOverdue(HttpServerFixture.LIMITS, 0, closed);
+        state.enterPhase(Phase.IDLE, 0);
+        state.enterPhase(Phase.BUSY, 0);
+        state.collectIfTimedOutOrRevoked(HttpServerFixture.LIMITS, 0, closed);
         assertThat(closed).containsExactly(state);
     }
 

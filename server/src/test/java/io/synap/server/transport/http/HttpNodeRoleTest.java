@@ -76,7 +76,7 @@ final class HttpNodeRoleTest {
     void replicaOffersOnlyReadOnlyMcpTools() {
         try (HttpServerFixture replica =
                 new HttpServerFixture(HttpServerFixture.LIMITS, HttpServerFixture.newEngine(), null, false)) {
-            replica.node().become(ReplicationRole.REPLICA);
+            replica.node().changeRole(ReplicationRole.REPLICA);
             McpClient mcp = McpClient.at(replica.port());
 
             assertThat(mcp.toolNames()).contains("key_list").doesNotContain("key_set", "queue_receive");
@@ -92,7 +92,7 @@ final class HttpNodeRoleTest {
         StorageEngine engine = HttpServerFixture.newEngine();
         try (HttpServerFixture replica = new HttpServerFixture(HttpServerFixture.LIMITS, engine, null, false);
                 HttpServerFixture primary = new HttpServerFixture(HttpServerFixture.LIMITS, engine, null, false)) {
-            replica.node().become(ReplicationRole.REPLICA);
+            replica.node().changeRole(ReplicationRole.REPLICA);
             for (String line : CommandSamples.lines()) {
                 CommandSamples.Call call = CommandSamples.Call.of(line);
                 String request = envelope(call.command(), call.payload());
@@ -131,7 +131,7 @@ final class HttpNodeRoleTest {
         }
 
         void become(ReplicationRole next) {
-            server.node().become(next);
+            server.node().changeRole(next);
             role = next;
         }
 

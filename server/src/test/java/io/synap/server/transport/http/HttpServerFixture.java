@@ -371,7 +371,7 @@ final class HttpServerFixture implements AutoCloseable {
         if (present == null) {
             throw new IllegalStateException("nothing is kept");
         }
-        var _ = present.snapshots().snapshotNow().join();
+        var _ = present.snapshots().requestSnapshot().join();
     }
 
     int port() {
@@ -410,8 +410,10 @@ final class HttpServerFixture implements AutoCloseable {
 
     /** Asks until so many requests wait for queues or rooms. */
     void awaitWaiters(int count) {
-        Eventually.until(() ->
-                IntStream.range(0, HashSlots.SHARDS).map(node.waiters()::count).sum() == count);
+        Eventually.until(() -> IntStream.range(0, HashSlots.SHARDS)
+                        .map(node.waiters()::waiterCount)
+                        .sum()
+                == count);
     }
 
     /** The status and the body, with what varies from run to run blotted out. */

@@ -53,7 +53,7 @@ final class KvRestTest {
 
     @Test
     void stringReadsOfAListReturnWrongTypeButPutOverwritesIt() {
-        ShardAccessor access = server.node().newAccess();
+        ShardAccessor access = server.node().newAccessor();
         long push = access.scratch(100);
         List<CollectionOperation.Item> items = List.of(new CollectionOperation.Member(Bytes.utf8("item")));
         OperationCodec.encode(

@@ -162,7 +162,7 @@ final class LateAttemptTest {
         start(folder);
         assertHarmless(originals);
 
-        var _ = server.persistence().snapshots().snapshotNow().join();
+        var _ = server.persistence().snapshots().requestSnapshot().join();
         stop();
         start(folder);
         assertHarmless(originals);

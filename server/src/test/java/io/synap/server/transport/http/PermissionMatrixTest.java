@@ -106,7 +106,7 @@ class PermissionMatrixTest {
             String foreign = code(other, call);
             String allowed = code(right, call);
             // Some need a connection that stays open, and some lines have invalid arguments on purpose.
-            boolean named = !spec.names().isEmpty()
+            boolean named = !spec.resourceArguments().isEmpty()
                     && !List.of("INVALID_ARGUMENT", "NOT_SUPPORTED").contains(foreign);
             if (!without.equals("UNAUTHENTICATED")
                     || !unknown.equals("WRONG_CREDENTIALS")
@@ -325,7 +325,7 @@ class PermissionMatrixTest {
 
     private static String tokenOfVisitor(String issuer, String names) {
         String address = "127.0.0.1";
-        return lab.accounts.newToken(
+        return lab.accounts.issueScopedToken(
                 lab.accounts.bearer(issuer, address), address, "visitor", AccountFixture.granted(names), 60);
     }
 
@@ -376,7 +376,8 @@ class PermissionMatrixTest {
             int unknown = status(line, route, "unknown");
             int late = status(line, route, expired);
             int foreign = status(line, route, other);
-            boolean named = route.template().contains("{") && !spec.names().isEmpty();
+            boolean named =
+                    route.template().contains("{") && !spec.resourceArguments().isEmpty();
             // Invalid arguments are refused too, some before and some after the name is read.
             boolean refused = foreign == 403 || foreign == 400;
             if (without != 401 || unknown != 401 || late != 401 || (named && !refused)) {

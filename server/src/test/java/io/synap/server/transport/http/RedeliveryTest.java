@@ -24,7 +24,8 @@ final class RedeliveryTest {
     private static final String AGAIN = "\"delivery_count\":1,\"redelivered\":true";
 
     @Test
-    void unackedMessageIsFlaggedAsRedeliveredAfterConsumerDisconnectAndServerRestart(@TempDir Path folder) throws IOException {
+    void unackedMessageIsFlaggedAsRedeliveredAfterConsumerDisconnectAndServerRestart(@TempDir Path folder)
+            throws IOException {
         String[] settings = {"persistence.enabled=true", "persistence.dir=" + folder, "resp.enabled=true", "resp.port=0"
         };
         try (LogServerFixture server = LogServerFixture.start(settings)) {

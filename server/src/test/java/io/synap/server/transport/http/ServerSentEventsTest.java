@@ -47,7 +47,7 @@ final class ServerSentEventsTest {
 
     private int publish(String payload) {
         return server.pubSub.publish(
-                server.pubSub.message(new byte[] {'a'}, payload.getBytes(StandardCharsets.UTF_8), Map.of()));
+                server.pubSub.createMessage(new byte[] {'a'}, payload.getBytes(StandardCharsets.UTF_8), Map.of()));
     }
 
     @Test
@@ -98,7 +98,7 @@ final class ServerSentEventsTest {
             } while (": ping".equals(event));
             assertThat(event).contains("\"payload\":\"x\"");
         }
-        Eventually.until(() -> server.pubSub.subscriptions() == 0);
+        Eventually.until(() -> server.pubSub.subscriptionCount() == 0);
     }
 
     @Test
@@ -127,7 +127,7 @@ final class ServerSentEventsTest {
             events.next();
             // The system takes some megabytes for the client before it counts as one that takes nothing.
             publishUntilNobodyListens(large);
-            assertThat(server.pubSub.slowConsumers()).isPositive();
+            assertThat(server.pubSub.slowConsumerCount()).isPositive();
         }
     }
 
@@ -161,9 +161,9 @@ final class ServerSentEventsTest {
                                         + " HTTP/1.1\r\nHost: localhost\r\n\r\nGET / HTTP/1.1\r\nno header\r\n\r\n")
                                 .getBytes(StandardCharsets.US_ASCII));
             }
-            Eventually.until(() -> server.pubSub.subscriptions() == streams.size());
+            Eventually.until(() -> server.pubSub.subscriptionCount() == streams.size());
 
-            while (server.pubSub.subscriptions() > 0) {
+            while (server.pubSub.subscriptionCount() > 0) {
                 assertThat(server.ask("POST /api/v1/command", body)).startsWith("200 {'success':true");
             }
         } finally {

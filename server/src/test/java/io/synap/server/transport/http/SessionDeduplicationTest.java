@@ -131,7 +131,7 @@ final class SessionDeduplicationTest {
 
     private static Set<String> inSessions() {
         return CommandCatalogue.ALL.stream()
-                .filter(spec -> spec.retry() == RetrySafety.IN_SESSION)
+                .filter(spec -> spec.retrySafety() == RetrySafety.IN_SESSION)
                 .map(CommandSpec::name)
                 .collect(Collectors.toCollection(TreeSet::new));
     }

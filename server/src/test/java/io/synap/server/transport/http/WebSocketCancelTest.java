@@ -64,7 +64,7 @@ final class WebSocketCancelTest {
         assertThat(TestRoutes.commands().names().stream()
                         .filter(name -> !CommandSamples.isApart(name) && !name.equals("changes.read"))
                         .map(CommandCatalogue::get)
-                        .filter(CommandSpec::waits))
+                        .filter(CommandSpec::mayBlock))
                 .allMatch(each -> WAITS.stream().anyMatch(line -> line.startsWith(each.name() + " ")));
         succeed("queue.create", "{'queue':'q'}");
         succeed("stream.create", "{'room':'r'}");
@@ -145,12 +145,12 @@ final class WebSocketCancelTest {
             reader.commands("changes.read", read, "connection.cancel", "{'request_id':'changes.read'}");
             assertThat(reader.readText()).contains("CANCELLED");
             assertThat(reader.readText()).contains("'cancelled':true");
-            Eventually.until(() -> logged.feed().subscribers() == 0);
+            Eventually.until(() -> logged.feed().subscriberCount() == 0);
 
             reader.command("changes.read", read);
-            Eventually.until(() -> logged.feed().subscribers() == 1);
+            Eventually.until(() -> logged.feed().subscriberCount() == 1);
             reader.drop();
-            Eventually.until(() -> logged.feed().subscribers() == 0);
+            Eventually.until(() -> logged.feed().subscriberCount() == 0);
         }
     }
 

@@ -30,7 +30,7 @@ final class CancelledToolTest {
 
     private static void awaitWaiters(LogServerFixture server, int count) {
         int shard = HashSlots.shardOf(QUEUE.getBytes(UTF_8));
-        Eventually.until(() -> server.node().waiters().count(shard) == count);
+        Eventually.until(() -> server.node().waiters().waiterCount(shard) == count);
     }
 
     private static CompletableFuture<LogServerFixture.Answer> waitingReceive(

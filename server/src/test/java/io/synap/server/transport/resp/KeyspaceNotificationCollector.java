@@ -24,7 +24,7 @@ public final class KeyspaceNotificationCollector implements KeyspaceNotification
     private final KeyspaceNotificationPublisher notifier;
 
     public KeyspaceNotificationCollector(DataNode node) {
-        notifier = new KeyspaceNotificationPublisher(node.notifications(), loop, node::synced, this);
+        notifier = new KeyspaceNotificationPublisher(node.notifications(), loop, node::syncedPosition, this);
         node.onSynced(position -> notifier.wake());
     }
 

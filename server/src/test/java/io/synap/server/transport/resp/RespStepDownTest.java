@@ -15,7 +15,7 @@ final class RespStepDownTest {
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
             LeaderTracker leadership = new LeaderTracker("n1", new SecureRandom());
-            server.node().joinCluster(leadership);
+            server.node().setLeaderTracker(leadership);
 
             leadership.links().markReloading();
 

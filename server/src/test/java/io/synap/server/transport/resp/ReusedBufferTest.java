@@ -186,9 +186,9 @@ final class ReusedBufferTest {
             return List.of();
         }
         List<String> requests = new ArrayList<>(redisRequests(command));
-        for (boolean waits : command.waits() ? List.of(false, true) : List.of(false)) {
-            if (command.isNamed()) {
-                requests.add(command.name() + " " + json(command.arguments(""), waits));
+        for (boolean waits : command.mayBlock() ? List.of(false, true) : List.of(false)) {
+            if (command.isCallableByName()) {
+                requests.add(command.name() + " " + json(command.argumentsNotInPath(""), waits));
             }
             command.routes().forEach(route -> requests.add(request(command, route, waits)));
         }
@@ -208,7 +208,7 @@ final class ReusedBufferTest {
 
     private static String request(CommandSpec command, CommandRoute route, boolean waits) {
         String path = route.template();
-        for (String variable : route.variables()) {
+        for (String variable : route.pathVariableNames()) {
             path = path.replace("{" + variable + "}", text(variable));
         }
         String query = arguments(route.queryOf(command), waits)

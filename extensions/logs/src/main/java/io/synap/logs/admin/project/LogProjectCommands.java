@@ -43,7 +43,7 @@ public final class LogProjectCommands {
     private static final int ID_CHARS_MAX = 64;
     private static final int NAME_CHARS_MAX = 200;
 
-    private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of(
+    private static final ListQuerySchema<LogProjectDefinition> LIST_SCHEMA = ListQuerySchema.of(
                     "id", LogProjectDefinition::id)
             .text("name", LogProjectDefinition::name)
             .text("description", LogProjectDefinition::description)
@@ -74,7 +74,7 @@ public final class LogProjectCommands {
      * Registers a listener that receives the id of each project being removed, and must remove its own data for that
      * project.
      */
-    public void onRemoval(Consumer<String> listener) {
+    public void addRemovalListener(Consumer<String> listener) {
         removalListeners.add(listener);
     }
 
@@ -125,7 +125,7 @@ public final class LogProjectCommands {
      * Removes a project and all its data if it exists and matches the predicate. A restore cannot run between the check
      * and the removal.
      */
-    public synchronized boolean removeIf(String id, Predicate<LogProjectDefinition> isDue) {
+    public synchronized boolean hardDeleteIf(String id, Predicate<LogProjectDefinition> isDue) {
         boolean shouldRemove = metadata.find(ProjectMetadataStore.PROJECTS, id, "")
                 .filter(isDue)
                 .isPresent();
@@ -216,7 +216,7 @@ public final class LogProjectCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
-        return FIELDS.query(
+        return LIST_SCHEMA.query(
                 request,
                 metadata.list(ProjectMetadataStore.PROJECTS).stream()
                         .filter(project -> (project.deletedMillis() != 0) == deleted)

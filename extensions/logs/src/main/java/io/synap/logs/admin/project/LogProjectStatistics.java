@@ -58,7 +58,7 @@ final class LogProjectStatistics {
         if (sealedBytes > 0) {
             recordsJson.put("sealed_bytes", sealedBytes);
         }
-        Map<String, LogSourceProgress> sources = new HashMap<>(rooms.sources());
+        Map<String, LogSourceProgress> sources = new HashMap<>(rooms.readSourceProgress());
         sources.keySet().removeAll(UploadedFileMetadata.deletedIds(store.metadata(), project));
         ArrayNode sourcesJson = json.put("source_count", sources.size()).putArray("sources");
         sources.values().stream()

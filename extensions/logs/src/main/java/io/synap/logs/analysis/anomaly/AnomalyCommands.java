@@ -70,13 +70,13 @@ public final class AnomalyCommands {
                 new LogSourceNameLookup(store.metadata(), request.project())::of);
         boolean hasReadAll = scan.forEachNewestFirst(detector::add, scanDeadline);
         AnomalyDetector.Result result =
-                hasReadAll ? detector.result(overallDeadline) : detector.resultOfPartialScan(overallDeadline);
+                hasReadAll ? detector.analyze(overallDeadline) : detector.analyzePartialScan(overallDeadline);
         return LogScanExecutor.toResponse(result, result.limitsReached(), hasReadAll, isBehind);
     }
 
     private static Set<Kind> kinds(ExtensionRequest request) {
         Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-        for (String text : request.list(KINDS, Kind.values().length)) {
+        for (String text : request.arrayOrCommaList(KINDS, Kind.values().length)) {
             kinds.add(Stream.of(Kind.values())
                     .filter(kind -> kind.text().equals(text))
                     .findFirst()

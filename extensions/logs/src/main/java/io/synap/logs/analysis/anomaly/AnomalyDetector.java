@@ -91,15 +91,15 @@ public final class AnomalyDetector {
     private final PatternLookup patternLookup;
     private final Options options;
     private final TimeBucketCounts counts;
-    private final SessionAnomalyDetector sessions;
-    private final ValueOutlierDetector values;
+    private final SessionAnomalyDetector sessionDetector;
+    private final ValueOutlierDetector outlierDetector;
 
     /** The time series per service from which incidents are detected. */
     private final ServiceSignals signals;
     /** Exceptions from files without timestamps. They are counted but excluded from change detection. */
     private final ServiceSignals undatedExceptions = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
 
-    private final ServiceNameResolver services;
+    private final ServiceNameResolver serviceNameResolver;
     private final PatternClassifier classifier;
     private long records;
     private long lastAddedMillis;
@@ -116,13 +116,13 @@ public final class AnomalyDetector {
             PatternClassifier classifier,
             UnaryOperator<String> sourceNames) {
         this.classifier = classifier;
-        services = new ServiceNameResolver(sourceNames);
+        serviceNameResolver = new ServiceNameResolver(sourceNames);
         signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limitsReached);
         this.patternLookup = patternLookup;
         this.options = options;
         counts = new TimeBucketCounts(patternLookup, limitsReached);
-        sessions = new SessionAnomalyDetector(options.session(), options.sensitivity(), limitsReached);
-        values = new ValueOutlierDetector(options, limitsReached);
+        sessionDetector = new SessionAnomalyDetector(options.session(), options.sensitivity(), limitsReached);
+        outlierDetector = new ValueOutlierDetector(options, limitsReached);
     }
 
     public void add(Found record) {
@@ -132,14 +132,14 @@ public final class AnomalyDetector {
         }
         records++;
         lastAddedMillis = record.timeMillis();
-        String service = services.of(record);
+        String service = serviceNameResolver.of(record);
         // The signals reject a record without a timestamp of its own.
-        if (!signals.add(record, service) && LoggedException.of(record.entry()) != null) {
+        if (!signals.addIfTimestamped(record, service) && LoggedException.extractOrNull(record.entry()) != null) {
             undatedExceptions.addAtTime(record, service, record.timeMillis());
         }
         LogCountSeries patternSeries = counts.add(record);
         if (patternSeries != null && options.kinds().contains(Kind.SESSION)) {
-            sessions.add(record, patternSeries);
+            sessionDetector.add(record, patternSeries);
         }
         // Skip rare patterns, whose variables would use up capacity without yielding enough samples.
         if (patternSeries != null
@@ -148,21 +148,21 @@ public final class AnomalyDetector {
                         .find(patternSeries.id)
                         .map(summary -> summary.count() >= ValueOutlierDetector.VALUES_MIN)
                         .orElse(true)) {
-            values.add(record, patternSeries);
+            outlierDetector.add(record, patternSeries);
         }
     }
 
     /** @param progress can stop the analysis early, which is reported in {@code limitsReached} */
-    public Result result(Progress progress) {
-        return result(progress, Long.MIN_VALUE);
+    public Result analyze(Progress progress) {
+        return analyze(progress, Long.MIN_VALUE);
     }
 
     /** Returns the result after an interrupted newest-first scan, whose last source lacks its older counts. */
-    Result resultOfPartialScan(Progress progress) {
-        return result(progress, lastAddedMillis);
+    Result analyzePartialScan(Progress progress) {
+        return analyze(progress, lastAddedMillis);
     }
 
-    private Result result(Progress progress, long completeFromMillis) {
+    private Result analyze(Progress progress, long completeFromMillis) {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
@@ -194,7 +194,7 @@ public final class AnomalyDetector {
     private List<AnomalyFinding> findingsWithIncidents(AnomalyTimeWindows windows, Progress progress) {
         ChangeBaseline baseline = new ChangeBaseline(signals, patternLookup, classifier, options);
         List<LogIncident> incidents = new IncidentDetector(baseline)
-                .incidents(progress, limitsReached).stream()
+                .detectIncidents(progress, limitsReached).stream()
                         .filter(incident -> incident.findings().stream().anyMatch(this::isRequestedKind))
                         .toList();
         long width = windows.widthMillis();
@@ -232,7 +232,7 @@ public final class AnomalyDetector {
     }
 
     /** The most frequent exceptions. */
-    public List<ExceptionGroup> exceptions(int limit) {
+    public List<ExceptionGroup> mostFrequentExceptions(int limit) {
         return ExceptionGroup.of(
                 Stream.of(signals, undatedExceptions)
                         .flatMap(serviceSignals -> serviceSignals.services.values().stream())
@@ -248,18 +248,18 @@ public final class AnomalyDetector {
         all.addAll(AnomalyDeduplicator.notExplainedBy(
                 all,
                 new RateAnomalyDetector(counts, windows, options.sensitivity(), limitsReached)
-                        .findings(all, progress)));
+                        .detectAnomalies(all, progress)));
         // Small changes become significant only in wider windows.
         List<AnomalyFinding> gradual = new RateAnomalyDetector(
                         counts, windows.wider(), options.sensitivity(), limitsReached)
-                .findings(all, progress);
+                .detectAnomalies(all, progress);
         all.addAll(AnomalyDeduplicator.notExplainedBy(
                 all,
                 gradual.stream()
                         .filter(finding -> finding.kind() == Kind.FREQUENCY)
                         .toList()));
-        all.addAll(sessions.findings(windows.startMillis(), windows.endMillis()));
-        all.addAll(values.findings());
+        all.addAll(sessionDetector.detectAnomalies(windows.startMillis(), windows.endMillis()));
+        all.addAll(outlierDetector.detectAnomalies());
         return all.stream()
                 .filter(finding -> options.kinds().contains(finding.kind())
                         && finding.overlaps(options.fromMillis(), options.toMillis()))

@@ -66,7 +66,7 @@ final class ChangeBaseline {
     private final PatternClassifier classifier;
     private final Map<SignalSeries, CausalRole> roles = new HashMap<>();
     /** The non-overlapping restart intervals, as a map from start time to end time. */
-    private final TreeMap<Long, Long> restarts = new TreeMap<>();
+    private final TreeMap<Long, Long> restartEndsByStart = new TreeMap<>();
 
     /** @param signals must contain at least one record */
     ChangeBaseline(
@@ -78,24 +78,26 @@ final class ChangeBaseline {
         this.classifier = classifier;
         this.options = options;
         services = signals.services.values();
-        allRecords = union(Signal.ALL);
-        routineRecords = union(Signal.ROUTINE);
+        allRecords = mergeTimelinesOfAllServices(Signal.ALL);
+        routineRecords = mergeTimelinesOfAllServices(Signal.ROUTINE);
         startMillis = allRecords.bucketAtRank(OUTLIER_RECORDS).first();
         endMillis =
                 allRecords.bucketAtRank(allRecords.count() - OUTLIER_RECORDS).last() + 1;
         // At high sensitivity, errors during restarts are reported too.
         if (options.sensitivity() != AnomalySensitivity.HIGH) {
             TreeMap<Long, Long> detected = new TreeMap<>();
-            services.forEach(service -> findRestarts(service, detected));
+            services.forEach(service -> collectCleanRestarts(service, detected));
             // Merge overlapping restart intervals.
-            detected.forEach((from, to) ->
-                    restarts.merge(isWithinRestart(from, from) ? restarts.lastKey() : from, to, Math::max));
+            detected.forEach((from, to) -> restartEndsByStart.merge(
+                    isWithinRestart(from, from) ? restartEndsByStart.lastKey() : from, to, Math::max));
             // Drop long merged intervals, so that a rollout's consecutive restarts cannot mask an outage.
-            restarts.entrySet().removeIf(restart -> restart.getValue() - restart.getKey() > 3 * RESTART_MILLIS_MAX);
+            restartEndsByStart
+                    .entrySet()
+                    .removeIf(restart -> restart.getValue() - restart.getKey() > 3 * RESTART_MILLIS_MAX);
         }
     }
 
-    private SignalTimeline union(Signal signal) {
+    private SignalTimeline mergeTimelinesOfAllServices(Signal signal) {
         return SignalSeries.union(services.stream()
                 .flatMap(service -> service.seriesOf(signal).stream())
                 .toList());
@@ -105,7 +107,7 @@ final class ChangeBaseline {
         return roles.computeIfAbsent(message, series -> CausalRole.of(series, classifier));
     }
 
-    SignalTimeline messages(ServiceSignals.Service service, CausalRole role) {
+    SignalTimeline timelineOfMessagesWithRole(ServiceSignals.Service service, CausalRole role) {
         return SignalSeries.union(service.seriesOf(Signal.MESSAGE).stream()
                 .filter(series -> role(series) == role)
                 .toList());
@@ -115,8 +117,8 @@ final class ChangeBaseline {
      * Adds the service's clean restarts as start and end times. Each begins a second before the stop message, or 10
      * seconds before the start message if no stop was logged.
      */
-    private void findRestarts(ServiceSignals.Service service, Map<Long, Long> detected) {
-        SignalTimeline stops = messages(service, CausalRole.STOP);
+    private void collectCleanRestarts(ServiceSignals.Service service, Map<Long, Long> detected) {
+        SignalTimeline stops = timelineOfMessagesWithRole(service, CausalRole.STOP);
         SignalTimeline crashes = SignalSeries.union(service.seriesOf(Signal.MESSAGE).stream()
                 .filter(series -> role(series).isCrash())
                 .toList());
@@ -157,7 +159,7 @@ final class ChangeBaseline {
 
     /** Whether this range lies within the restart of any service, because its clients fail too. */
     boolean isWithinRestart(long fromMillis, long toMillis) {
-        Map.Entry<Long, Long> restart = restarts.floorEntry(fromMillis);
+        Map.Entry<Long, Long> restart = restartEndsByStart.floorEntry(fromMillis);
         return restart != null && toMillis <= restart.getValue();
     }
 
@@ -174,16 +176,17 @@ final class ChangeBaseline {
      * @param traffic the series relative to which the events must rise
      * @param isShare whether the events are a subset of the traffic, such as failed requests
      */
-    List<Rise> rises(SignalTimeline events, long fromMillis, List<SignalTimeline> traffic, boolean isShare) {
+    List<Rise> findSignificantRises(
+            SignalTimeline events, long fromMillis, List<SignalTimeline> traffic, boolean isShare) {
         List<Rise> detected = new ArrayList<>();
-        List<SignalTimeline> steadyTraffic = restarts.isEmpty() || !isShare
+        List<SignalTimeline> steadyTraffic = restartEndsByStart.isEmpty() || !isShare
                 ? traffic
                 : traffic.stream().map(this::withoutRestarts).toList();
-        for (Rise rise :
-                new RateRiseScan(withoutRestarts(events), fromMillis, steadyTraffic, isShare).rises(evidenceMin())) {
+        for (Rise rise : new RateRiseScan(withoutRestarts(events), fromMillis, steadyTraffic, isShare)
+                .findRises(significanceThreshold())) {
             boolean isSustained = rise.millis() >= RateRiseScan.SUSTAINED_MILLIS
                     && rise.events().bursts() >= BURSTS_MIN;
-            if (rise.evidence() >= evidenceMin()
+            if (rise.evidence() >= significanceThreshold()
                     && (isSustained || rise.events().count() >= MASSIVE_RECORDS)) {
                 Rise extendedRise = extendRise(rise, events);
                 if (!detected.isEmpty()
@@ -207,27 +210,27 @@ final class ChangeBaseline {
         long to = rise.to();
         // If the message never occurred earlier and exceeds ten times its expected count, adjacent records also belong
         // to the rise.
-        boolean isNew = events.countBefore(from - RESTART_MILLIS_MAX) == 0
+        boolean isNewMessage = events.countBefore(from - RESTART_MILLIS_MAX) == 0
                 && 10 * rise.expected() < (double) rise.events().count();
         for (Bucket bucket :
                 events.slice(from - RESTART_MILLIS_MAX, from).buckets.reversed()) {
-            from = isNew
+            from = isNewMessage
                             || (isWithinRestart(bucket.first(), bucket.last())
                                     && (double) (from - bucket.last()) <= gapMillisMax)
                     ? bucket.first()
                     : from;
         }
         for (Bucket bucket : events.slice(to, to + RESTART_MILLIS_MAX).buckets) {
-            to = (isNew || isWithinRestart(bucket.first(), bucket.last()))
+            to = (isNewMessage || isWithinRestart(bucket.first(), bucket.last()))
                             && (double) (bucket.first() - to) <= gapMillisMax
                     ? bucket.last() + 1
                     : to;
         }
-        return new Rise(events.slice(from, to), isNew ? 0 : rise.expected(), rise.evidence());
+        return new Rise(events.slice(from, to), isNewMessage ? 0 : rise.expected(), rise.evidence());
     }
 
     /** Returns the significance threshold. It grows with the log's length, because more intervals are tested. */
-    double evidenceMin() {
+    double significanceThreshold() {
         double bucketCount = allRecords.buckets.size();
         return options.sensitivity()
                 .logOdds(bucketCount * Math.max(1, Math.pow(bucketCount / SHORT_LOG_BUCKETS, 2)) * services.size());
@@ -237,7 +240,7 @@ final class ChangeBaseline {
      * Returns the start of a service's baseline: its first record if most of its records are routine. An error-only log
      * is empty until a failure, so it uses the start of the whole log.
      */
-    long startOf(ServiceSignals.Service service) {
+    long baselineStartMillisOf(ServiceSignals.Service service) {
         SignalTimeline serviceRecords = service.timeline(Signal.ALL, "");
         return Math.max(
                 startMillis,
@@ -247,7 +250,7 @@ final class ChangeBaseline {
     }
 
     /** Whether records came steadily before and during a rise. */
-    boolean isContinuous(Rise rise) {
+    boolean isLogSteadyAround(Rise rise) {
         SignalTimeline around =
                 allRecords.slice(rise.from() - Math.max(CRASH_LOOP_WINDOW_MILLIS, rise.millis()), rise.to());
         return around.count() > 0
@@ -264,7 +267,7 @@ final class ChangeBaseline {
      * Whether the rise lasts at least three times SUSTAINED_MILLIS, or twice if it is ongoing. Warnings, client errors
      * and latency need this stricter test, because they also rise briefly during a batch job.
      */
-    boolean persists(Rise rise) {
+    boolean isLongLasting(Rise rise) {
         return rise.millis() >= (isOngoing(rise.events()) ? 2 : 3) * RateRiseScan.SUSTAINED_MILLIS;
     }
 }

@@ -14,7 +14,7 @@ import java.util.List;
  * one thread.
  *
  * <p>Frequent messages are tested for a statistically significant rate increase (a rise). Messages too rare for that
- * test go through the heuristics of {@link #isRareButNew}. A change with {@code startsIncident} opens an incident;
+ * test go through the heuristics of {@link #isReportableRareFailure}. A change with {@code startsIncident} opens an incident;
  * other changes are only attached to one.
  *
  * <p>A message's {@link CausalRole} says what it reports, such as a crash or a start. Routine records are those below
@@ -25,7 +25,7 @@ final class ErrorChangeDetector {
     private static final double CRASH_BURSTS_MIN = 2.5;
 
     /** How far around the onset of an incident to search for its cause. */
-    static final long LEAD_MILLIS = 30_000;
+    static final long ONSET_WINDOW_MILLIS = 30_000;
     /**
      * A rare error counts as new only if all its records lie within this final fraction of the log. If it began
      * earlier, its absence at the start may be chance.
@@ -33,7 +33,7 @@ final class ErrorChangeDetector {
     private static final double LATE_SHARE_MAX = 0.6;
 
     /** A new error with this many records is reported regardless of its duration. */
-    private static final int BURST_RECORDS = 30;
+    private static final int LARGE_BURST_RECORDS_MIN = 30;
 
     /** The number of routine records after which an error that ends a file is significant. */
     private static final int ROUTINE_RECORDS_MIN = 100;
@@ -47,23 +47,23 @@ final class ErrorChangeDetector {
     /** The measures of load. Errors that merely grow in proportion to them are not a rise. */
     private final List<SignalTimeline> traffic;
 
-    private final long startMillis;
+    private final long baselineStartMillis;
 
     ErrorChangeDetector(ChangeBaseline baseline, ServiceSignals.Service service) {
         this.baseline = baseline;
         this.service = service;
-        startMillis = baseline.startOf(service);
+        baselineStartMillis = baseline.baselineStartMillisOf(service);
         SignalTimeline requests = service.timeline(Signal.REQUESTS, "");
         traffic = List.of(baseline.routineRecords, requests);
     }
 
-    List<SignalChange> changes() {
+    List<SignalChange> detectChanges() {
         List<SignalChange> changes = new ArrayList<>();
         boolean hasMostlyBenignErrors = false;
         for (SignalSeries series : service.seriesOf(Signal.MESSAGE)) {
             CausalRole role = baseline.role(series);
             if (role.isFailure() || role == CausalRole.START) {
-                changes.addAll(changesOfMessage(series, role));
+                changes.addAll(detectMessageChanges(series, role));
             } else {
                 // If a harmless message makes up half of the ERROR records, the total error rate is not tested.
                 hasMostlyBenignErrors |= isError(series)
@@ -73,7 +73,8 @@ final class ErrorChangeDetector {
         }
         // Also test the total error rate, because each individual error may be too rare.
         for (SignalSeries errors : hasMostlyBenignErrors ? List.<SignalSeries>of() : service.seriesOf(Signal.ERRORS)) {
-            for (Rise rise : baseline.rises(errors.timeline(), startMillis, traffic, /* isShare= */ false)) {
+            for (Rise rise : baseline.findSignificantRises(
+                    errors.timeline(), baselineStartMillis, traffic, /* isShare= */ false)) {
                 SignalChange change = newChange(errors, CausalRole.RELAYED_FAILURE, rise);
                 if (changes.stream().noneMatch(other -> isError(other.series) && other.overlaps(change))) {
                     changes.add(change);
@@ -87,14 +88,14 @@ final class ErrorChangeDetector {
         return series.level.compareTo(LogEntryLevel.ERROR) >= 0;
     }
 
-    private List<SignalChange> changesOfMessage(SignalSeries series, CausalRole role) {
+    private List<SignalChange> detectMessageChanges(SignalSeries series, CausalRole role) {
         SignalTimeline events = series.timeline();
         List<SignalChange> changes = new ArrayList<>();
-        for (Rise rise : baseline.rises(events, startMillis, traffic, /* isShare= */ false)) {
+        for (Rise rise : baseline.findSignificantRises(events, baselineStartMillis, traffic, /* isShare= */ false)) {
             SignalChange change = newChange(series, role, rise);
-            change.startsIncident = isError(series) || role == CausalRole.FATAL_FAULT || baseline.persists(rise);
+            change.startsIncident = isError(series) || role == CausalRole.FATAL_FAULT || baseline.isLongLasting(rise);
             // In a bursty log, another burst of an INFO message is not significant.
-            if (series.level != LogEntryLevel.INFO || baseline.isContinuous(rise)) {
+            if (series.level != LogEntryLevel.INFO || baseline.isLogSteadyAround(rise)) {
                 changes.add(change);
             }
         }
@@ -102,7 +103,7 @@ final class ErrorChangeDetector {
         if (changes.isEmpty()
                 && role.isFailure()
                 && outsideRestarts.count() > 0
-                && isRareButNew(series, role, outsideRestarts)) {
+                && isReportableRareFailure(series, role, outsideRestarts)) {
             // No statistical test applies, so the expected count and the log-likelihood ratio are both 0.
             changes.add(newChange(series, role, new Rise(outsideRestarts, 0, 0)));
         }
@@ -113,13 +114,13 @@ final class ErrorChangeDetector {
      * Whether a low-volume failure is reportable: a fatal fault on its first occurrence, a crash or scheduled job
      * failure on its third.
      */
-    private boolean isRareButNew(SignalSeries series, CausalRole role, SignalTimeline events) {
-        double errorFreeMillis = (double) (events.first() - startMillis);
+    private boolean isReportableRareFailure(SignalSeries series, CausalRole role, SignalTimeline events) {
+        double errorFreeMillis = (double) (events.first() - baselineStartMillis);
         // The error must have been absent for at least three of its typical intervals.
         if (errorFreeMillis < Math.max(RateRiseScan.BASELINE_MILLIS_MIN, 3 * events.typicalPauseMillis())) {
             return false;
         }
-        if (series.level == LogEntryLevel.INFO && !baseline.isContinuous(new Rise(events, 0, 0))) {
+        if (series.level == LogEntryLevel.INFO && !baseline.isLogSteadyAround(new Rise(events, 0, 0))) {
             return false;
         }
         if (role == CausalRole.FATAL_FAULT) {
@@ -127,8 +128,8 @@ final class ErrorChangeDetector {
         }
         // A single short burst counts only if it is large or ends the file, and the log was steadily active around it.
         if (isError(series) && events.last() - events.first() < RateRiseScan.SUSTAINED_MILLIS) {
-            return (events.count() >= BURST_RECORDS || endsFile(series))
-                    && baseline.isContinuous(new Rise(events, 0, 0));
+            return (events.count() >= LARGE_BURST_RECORDS_MIN || isFatalAtEndOfUpload(series))
+                    && baseline.isLogSteadyAround(new Rise(events, 0, 0));
         }
         if (role.isCrash()
                 && events.bursts() >= CRASH_BURSTS_MIN
@@ -138,7 +139,7 @@ final class ErrorChangeDetector {
         // Estimate the probability that all bursts of a steady error fall this late in the log: the fraction of time or
         // traffic since its first record, raised to the estimated number of independent occurrences.
         double lateShare = Math.max(
-                1 - errorFreeMillis / (double) (baseline.allRecords.last() + 1 - startMillis),
+                1 - errorFreeMillis / (double) (baseline.allRecords.last() + 1 - baselineStartMillis),
                 baseline.routineRecords.count() == 0
                         ? 0
                         : 1
@@ -160,7 +161,7 @@ final class ErrorChangeDetector {
      * Whether an uploaded file has no routine records after this fatal error or exception, which suggests that the
      * program died.
      */
-    private boolean endsFile(SignalSeries error) {
+    private boolean isFatalAtEndOfUpload(SignalSeries error) {
         if (!service.isUploaded || (error.level != LogEntryLevel.FATAL && error.exception == null)) {
             return false;
         }
@@ -169,14 +170,15 @@ final class ErrorChangeDetector {
     }
 
     /** Returns the service's rare messages near an incident's onset. They never start an incident themselves. */
-    List<SignalChange> rareMessagesAround(long onsetMillis, long endMillis) {
+    List<SignalChange> findRareMessagesNearOnset(long onsetMillis, long endMillis) {
         List<SignalChange> changes = new ArrayList<>();
-        long from = Math.max(onsetMillis - LEAD_MILLIS, baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS);
+        long from = Math.max(onsetMillis - ONSET_WINDOW_MILLIS, baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS);
         for (SignalSeries series : service.seriesOf(Signal.MESSAGE)) {
             CausalRole role = baseline.role(series);
             // Skip start messages, and routine messages that did not first appear within 10 seconds of the onset.
             if (role == CausalRole.START
-                    || (role == CausalRole.ROUTINE && Math.abs(series.total.first() - onsetMillis) > LEAD_MILLIS / 3)) {
+                    || (role == CausalRole.ROUTINE
+                            && Math.abs(series.total.first() - onsetMillis) > ONSET_WINDOW_MILLIS / 3)) {
                 continue;
             }
             SignalTimeline events = baseline.withoutRestarts(series.timeline());
@@ -184,14 +186,14 @@ final class ErrorChangeDetector {
                     .slice(
                             from,
                             role == CausalRole.STOP || role == CausalRole.RECONFIGURATION
-                                    ? onsetMillis + LEAD_MILLIS / 6
+                                    ? onsetMillis + ONSET_WINDOW_MILLIS / 6
                                     : endMillis);
             if (nearOnset.count() > 0
-                    && nearOnset.first() <= onsetMillis + 2 * LEAD_MILLIS
+                    && nearOnset.first() <= onsetMillis + 2 * ONSET_WINDOW_MILLIS
                     && !isCoincidental(series, nearOnset, endMillis)) {
                 // Extrapolate the message's earlier rate to the period around the onset.
                 double expected = events.countBetween(baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS, from)
-                        * (double) Math.max(2 * LEAD_MILLIS, nearOnset.last() - from)
+                        * (double) Math.max(2 * ONSET_WINDOW_MILLIS, nearOnset.last() - from)
                         / (double) (from - baseline.startMillis);
                 // Require ten times as many records as expected, and three times as many bursts.
                 if (expected * 10 <= (double) nearOnset.count()
@@ -215,11 +217,11 @@ final class ErrorChangeDetector {
             return false;
         }
         SignalTimeline events = series.timeline();
-        double laterRecords = events.countBetween(endMillis + LEAD_MILLIS, Long.MAX_VALUE);
+        double laterRecords = events.countBetween(endMillis + ONSET_WINDOW_MILLIS, Long.MAX_VALUE);
         if (laterRecords >= 2 && (double) (baseline.endMillis - endMillis) / laterRecords <= STEADY_PAUSE_MILLIS_MAX) {
             return true;
         }
-        SignalTimeline starts = baseline.messages(service, CausalRole.START);
+        SignalTimeline starts = baseline.timelineOfMessagesWithRole(service, CausalRole.START);
         return events.first() < nearOnset.first()
                 && events.buckets.stream()
                         .allMatch(bucket -> starts.countBetween(
@@ -234,7 +236,7 @@ final class ErrorChangeDetector {
      */
     private SignalTimeline recordsNotExplainedByRestart(SignalSeries series, CausalRole role) {
         if (role == CausalRole.STOP) {
-            SignalTimeline starts = baseline.messages(service, CausalRole.START);
+            SignalTimeline starts = baseline.timelineOfMessagesWithRole(service, CausalRole.START);
             return new SignalTimeline(series.timeline().buckets.stream()
                     .filter(bucket ->
                             starts.countBetween(bucket.first(), bucket.last() + ChangeBaseline.RESTART_MILLIS_MAX)
@@ -262,9 +264,9 @@ final class ErrorChangeDetector {
                 ? Kind.ERROR_RATE
                 : rise.from() <= series.total.first() && !predatesScannedRecords ? Kind.NEW_PATTERN : Kind.FREQUENCY;
         SignalChange change = new SignalChange(service, series, kind, role, rise.events(), baseline);
-        double threshold = RateRiseScan.FACTOR_MIN * rise.expected();
+        double threshold = RateRiseScan.RISE_FACTOR_MIN * rise.expected();
         change.measure = new Measure(
-                Math.sqrt(Math.max(1, rise.evidence() / baseline.evidenceMin())),
+                Math.sqrt(Math.max(1, rise.evidence() / baseline.significanceThreshold())),
                 (double) change.records,
                 rise.expected(),
                 threshold);

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * <p>Only strong changes ({@code startsIncident}) open an incident; weak changes and rare messages near its onset are
  * attached afterwards. A change's {@code measure.score()} is 1 at the significance threshold, and its
  * {@code pauseMillis} is the typical gap between its records. Time tolerances are multiples of
- * {@link ErrorChangeDetector#LEAD_MILLIS} (30 seconds). The ranking is heuristic: see {@link #rootCauseScore}.
+ * {@link ErrorChangeDetector#ONSET_WINDOW_MILLIS} (30 seconds). The ranking is heuristic: see {@link #rootCauseScore}.
  */
 final class IncidentDetector {
     private static final double SUSTAINED_SLOW_OPERATION_PENALTY = 1.5;
@@ -51,7 +51,7 @@ final class IncidentDetector {
     private static final double HEARTBEAT_BONUS = 0.6;
 
     /** Added to the score of a service that a failed call points to, and subtracted from that of the call. */
-    private static final double BLAME_WEIGHT = 0.6;
+    private static final double FAILED_CALL_TARGET_WEIGHT = 0.6;
 
     private static final double SLOWDOWN_BONUS_MAX = 0.6;
     private static final int INCIDENTS_MAX = 50;
@@ -63,7 +63,7 @@ final class IncidentDetector {
     private static final long PROPAGATION_MILLIS_MAX = 900_000;
 
     private static final int CONTEXT_LINES_MAX = 3;
-    private static final int PAUSED_NAMES_MAX = 10;
+    private static final int LISTED_SILENT_SERVICES_MAX = 10;
     private static final Pattern TIMEOUT = Pattern.compile("(?i)time(?:d ?)?out|aborterror|deadline exceeded");
     private static final Pattern DATA_STORE = Pattern.compile("(?i)sql|query|database|jdbc|psycopg|redis|mongo");
     private static final Pattern PORT = Pattern.compile("(?i)(?:port\\W{1,3}|[\\w\\] ]:)(\\d{4,5})\\b");
@@ -77,7 +77,7 @@ final class IncidentDetector {
     }
 
     /** Returns the incidents that end after the start of the requested time range, largest first. Call only once. */
-    List<LogIncident> incidents(Progress progress, Set<String> limitsReached) {
+    List<LogIncident> detectIncidents(Progress progress, Set<String> limitsReached) {
         List<SignalChange> allChanges = new ArrayList<>();
         for (ServiceSignals.Service service : baseline.services) {
             if (!progress.shouldContinue(1)) {
@@ -85,9 +85,9 @@ final class IncidentDetector {
                 break;
             }
             errorDetectors.add(new ErrorChangeDetector(baseline, service));
-            allChanges.addAll(errorDetectors.getLast().changes());
-            allChanges.addAll(new RequestChangeDetector(baseline, service).changes());
-            allChanges.addAll(new SilenceChangeDetector(baseline, service).changes());
+            allChanges.addAll(errorDetectors.getLast().detectChanges());
+            allChanges.addAll(new RequestChangeDetector(baseline, service).detectChanges());
+            allChanges.addAll(new SilenceChangeDetector(baseline, service).detectChanges());
         }
         allChanges.removeIf(this::isIgnored);
         allChanges.sort(Comparator.comparingLong(candidate -> candidate.fromMillis));
@@ -99,7 +99,7 @@ final class IncidentDetector {
             if (groups.isEmpty()
                     || change.fromMillis
                             > Math.min(
-                                    end(groups.getLast()) + ErrorChangeDetector.LEAD_MILLIS,
+                                    latestEndMillis(groups.getLast()) + ErrorChangeDetector.ONSET_WINDOW_MILLIS,
                                     groups.getLast().stream()
                                             .mapToLong(IncidentDetector::joinDeadlineMillis)
                                             .max()
@@ -108,7 +108,7 @@ final class IncidentDetector {
             }
             groups.getLast().add(change);
         }
-        groups.removeIf(group -> end(group) <= baseline.options.fromMillis());
+        groups.removeIf(group -> latestEndMillis(group) <= baseline.options.fromMillis());
         groups.sort(Comparator.comparingDouble(group ->
                 -group.stream().mapToDouble(IncidentDetector::magnitude).sum()));
         if (groups.size() > INCIDENTS_MAX) {
@@ -126,10 +126,10 @@ final class IncidentDetector {
      * deadline.
      */
     private static long joinDeadlineMillis(SignalChange change) {
-        boolean isCertain = change.measure.score() > 1 || change.role.isCrash();
+        boolean hasStrongEvidence = change.measure.score() > 1 || change.role.isCrash();
         return change.fromMillis
                 + change.resolutionMillis()
-                + (isCertain ? PROPAGATION_MILLIS_MAX : 2 * ErrorChangeDetector.LEAD_MILLIS);
+                + (hasStrongEvidence ? PROPAGATION_MILLIS_MAX : 2 * ErrorChangeDetector.ONSET_WINDOW_MILLIS);
     }
 
     /** Whether the user has marked all log patterns of the change as ignored. */
@@ -152,14 +152,14 @@ final class IncidentDetector {
                         : 1);
     }
 
-    private static long end(List<SignalChange> changes) {
+    private static long latestEndMillis(List<SignalChange> changes) {
         return changes.stream().mapToLong(change -> change.toMillis).max().orElseThrow();
     }
 
     /**
      * Returns the latest plausible start. A silence or a rise of a steady signal can appear to begin before its cause.
      */
-    private static long latestStart(SignalChange change) {
+    private static long latestPlausibleStartMillis(SignalChange change) {
         return change.fromMillis
                 + (change.kind == Kind.SILENCE && !change.isPeriodic
                         ? (long) change.pauseMillis
@@ -171,10 +171,11 @@ final class IncidentDetector {
      * changes that it uses from their list.
      */
     private LogIncident buildIncident(
-            int number, List<SignalChange> strongChanges, List<SignalChange> unassignedWeakChanges) {
-        SignalChange first = Collections.min(strongChanges, Comparator.comparingLong(IncidentDetector::latestStart));
-        long onset = latestStart(first);
-        long end = end(strongChanges);
+            int incidentNumber, List<SignalChange> strongChanges, List<SignalChange> unassignedWeakChanges) {
+        SignalChange first =
+                Collections.min(strongChanges, Comparator.comparingLong(IncidentDetector::latestPlausibleStartMillis));
+        long onset = latestPlausibleStartMillis(first);
+        long end = latestEndMillis(strongChanges);
         List<SignalChange> changes = new ArrayList<>(strongChanges);
         unassignedWeakChanges.stream()
                 .filter(candidate -> candidate.fromMillis < Math.min(end, onset + PROPAGATION_MILLIS_MAX)
@@ -184,7 +185,7 @@ final class IncidentDetector {
         unassignedWeakChanges.removeAll(changes);
         for (ErrorChangeDetector detector : errorDetectors) {
             // Merge a service's rare messages, such as its shutdown lines, into one finding.
-            List<SignalChange> rare = detector.rareMessagesAround(onset, end).stream()
+            List<SignalChange> rare = detector.findRareMessagesNearOnset(onset, end).stream()
                     .filter(candidate -> !isIgnored(candidate)
                             && changes.stream().noneMatch(other -> other.series == candidate.series))
                     .sorted(Comparator.comparingDouble(candidate -> -rootCauseScore(candidate, onset, strongChanges)))
@@ -206,9 +207,9 @@ final class IncidentDetector {
         List<AnomalyFinding> findings = new ArrayList<>();
         for (SignalChange change : ranked) {
             findings.add(change.toFinding(
-                    number,
+                    incidentNumber,
                     incidentStartMillis,
-                    seenServices.add(change.service) ? precedingLines(change) : List.of(),
+                    seenServices.add(change.service) ? rareLinesBefore(change) : List.of(),
                     baseline.patternLookup));
         }
         return new LogIncident(incidentStartMillis, end, findings);
@@ -216,28 +217,32 @@ final class IncidentDetector {
 
     /** During a global pause in logging, merges the concurrent silences into the highest-ranked one. */
     private void mergeConcurrentSilences(List<SignalChange> ranked) {
-        for (SignalChange pause : ranked.stream().filter(this::isGlobalSilence).toList()) {
-            List<SignalChange> parts = ranked.stream()
+        for (SignalChange globalSilence :
+                ranked.stream().filter(this::isGlobalSilence).toList()) {
+            List<SignalChange> concurrentSilences = ranked.stream()
                     .filter(candidate -> candidate.kind == Kind.SILENCE
-                            && candidate.overlaps(pause)
-                            && candidate.isOngoing == pause.isOngoing
-                            && candidate.fromMillis >= pause.fromMillis - ErrorChangeDetector.LEAD_MILLIS
-                            && candidate.toMillis <= pause.toMillis + 2 * ErrorChangeDetector.LEAD_MILLIS)
+                            && candidate.overlaps(globalSilence)
+                            && candidate.isOngoing == globalSilence.isOngoing
+                            && candidate.fromMillis
+                                    >= globalSilence.fromMillis - ErrorChangeDetector.ONSET_WINDOW_MILLIS
+                            && candidate.toMillis
+                                    <= globalSilence.toMillis + 2 * ErrorChangeDetector.ONSET_WINDOW_MILLIS)
                     .toList();
-            if (parts.size() > 1 && parts.contains(pause)) {
-                List<SignalChange> others = parts.subList(1, parts.size());
-                others.forEach(candidate -> parts.getFirst().patternIds.addAll(candidate.patternIds));
+            if (concurrentSilences.size() > 1 && concurrentSilences.contains(globalSilence)) {
+                List<SignalChange> others = concurrentSilences.subList(1, concurrentSilences.size());
+                others.forEach(
+                        candidate -> concurrentSilences.getFirst().patternIds.addAll(candidate.patternIds));
                 List<String> names = others.stream()
                         .map(candidate -> candidate.service.name)
                         .distinct()
                         .sorted()
                         .toList();
-                parts.getFirst().explanation += names.stream()
-                        .limit(PAUSED_NAMES_MAX)
+                concurrentSilences.getFirst().explanation += names.stream()
+                        .limit(LISTED_SILENT_SERVICES_MAX)
                         .collect(Collectors.joining(
                                 ", ",
                                 " The pause also affected ",
-                                names.size() > PAUSED_NAMES_MAX ? " and others." : "."));
+                                names.size() > LISTED_SILENT_SERVICES_MAX ? " and others." : "."));
                 ranked.removeAll(others);
             }
         }
@@ -291,7 +296,8 @@ final class IncidentDetector {
      */
     private static double coincidencePenalty(SignalChange change, long onset, List<SignalChange> allChanges) {
         long until = Math.max(
-                change.toMillis + ErrorChangeDetector.LEAD_MILLIS, end(allChanges) - ErrorChangeDetector.LEAD_MILLIS);
+                change.toMillis + ErrorChangeDetector.ONSET_WINDOW_MILLIS,
+                latestEndMillis(allChanges) - ErrorChangeDetector.ONSET_WINDOW_MILLIS);
         // True if routine logging ceases within 5 seconds, and the change is a stop or a failure in the service's last
         // second of output.
         boolean isLastBeforeSilence =
@@ -310,7 +316,8 @@ final class IncidentDetector {
                     ? SUSTAINED_SLOW_OPERATION_PENALTY
                     : SUSTAINED_MESSAGE_PENALTY;
         }
-        double distance = Math.min(1, (double) Math.abs(change.fromMillis - onset) / ErrorChangeDetector.LEAD_MILLIS);
+        double distance =
+                Math.min(1, (double) Math.abs(change.fromMillis - onset) / ErrorChangeDetector.ONSET_WINDOW_MILLIS);
         // An isolated crash is the least likely to be a coincidence, and an isolated slow query the most likely.
         return ONSET_DISTANCE_PENALTY_MAX * distance
                 + (change.role.isCrash()
@@ -331,14 +338,14 @@ final class IncidentDetector {
         long referenceStartMillis = isSilentServer(change)
                 ? allChanges.stream()
                         .filter(candidate -> candidate.startsIncident && candidate.kind != Kind.LATENCY)
-                        .mapToLong(IncidentDetector::latestStart)
+                        .mapToLong(IncidentDetector::latestPlausibleStartMillis)
                         .min()
                         .orElse(onset)
                 : onset;
         // Penalize a late start only beyond the uncertainty from timestamp resolution and message rate.
         double delayMillis = (double) (change.fromMillis - referenceStartMillis - change.resolutionMillis())
                 - 2 * change.pauseMillis;
-        score -= Math.clamp(delayMillis / ErrorChangeDetector.LEAD_MILLIS, 0, LATE_START_PENALTY_MAX);
+        score -= Math.clamp(delayMillis / ErrorChangeDetector.ONSET_WINDOW_MILLIS, 0, LATE_START_PENALTY_MAX);
         // Higher statistical significance earns a small logarithmic bonus.
         score += change.kind == Kind.LATENCY ? 0 : Math.min(EVIDENCE_BONUS_MAX, Math.log(change.measure.score()) / 5);
         // A known message that rose less than tenfold is a less likely cause.
@@ -350,7 +357,9 @@ final class IncidentDetector {
         }
         if (change.kind == Kind.SILENCE || change.kind == Kind.LATENCY || change.kind == Kind.STATUS) {
             score += (change.isPeriodic && change.pauseMillis <= RateRiseScan.SUSTAINED_MILLIS ? HEARTBEAT_BONUS : 0)
-                    + (allChanges.stream().anyMatch(other -> blames(other, change)) ? BLAME_WEIGHT : 0);
+                    + (allChanges.stream().anyMatch(other -> isFailedCallTo(other, change))
+                            ? FAILED_CALL_TARGET_WEIGHT
+                            : 0);
         }
         if (change.kind == Kind.LATENCY) {
             // Callers add their own latency, so the relative slowdown is greatest at the origin.
@@ -367,8 +376,8 @@ final class IncidentDetector {
             score -= 1;
         }
         return score
-                - (allChanges.stream().anyMatch(other -> other.startsIncident && blames(change, other))
-                        ? BLAME_WEIGHT
+                - (allChanges.stream().anyMatch(other -> other.startsIncident && isFailedCallTo(change, other))
+                        ? FAILED_CALL_TARGET_WEIGHT
                         : 0);
     }
 
@@ -379,11 +388,11 @@ final class IncidentDetector {
     }
 
     /** Whether a failed call mentions the other change's service or port, or times out while that service is silent. */
-    private boolean blames(SignalChange call, SignalChange other) {
+    private boolean isFailedCallTo(SignalChange call, SignalChange other) {
         return (call.role == CausalRole.FAILED_CALL || call.role == CausalRole.RELAYED_FAILURE)
                 && call.service != other.service
                 && other.role != CausalRole.MISSING_MESSAGE
-                && (mentions(call, other.service)
+                && (mentionsServiceOrPort(call, other.service)
                         || (isSilentServer(other)
                                 && other.fromMillis <= call.fromMillis
                                 && other.overlaps(call)
@@ -397,10 +406,11 @@ final class IncidentDetector {
                 && TIMEOUT.matcher(text).find()
                 && !PORT.matcher(text).find()
                 && !DATA_STORE.matcher(text).find()
-                && baseline.services.stream().noneMatch(service -> service != call.service && mentions(call, service));
+                && baseline.services.stream()
+                        .noneMatch(service -> service != call.service && mentionsServiceOrPort(call, service));
     }
 
-    private boolean mentions(SignalChange call, ServiceSignals.Service service) {
+    private boolean mentionsServiceOrPort(SignalChange call, ServiceSignals.Service service) {
         return addressPatterns
                 .computeIfAbsent(service, this::addressPattern)
                 .matcher(call.evidence())
@@ -421,8 +431,8 @@ final class IncidentDetector {
      * Returns the rare lines that the service logged just before the change, preferring deployment messages. Failures
      * and routine messages must not have occurred earlier; others, such as starts, at most three times.
      */
-    private List<String> precedingLines(SignalChange change) {
-        long from = change.fromMillis - ErrorChangeDetector.LEAD_MILLIS;
+    private List<String> rareLinesBefore(SignalChange change) {
+        long from = change.fromMillis - ErrorChangeDetector.ONSET_WINDOW_MILLIS;
         return change.service.seriesOf(Signal.MESSAGE).stream()
                 .filter(candidate -> candidate != change.series
                         && candidate.timeline().countBefore(from)
@@ -436,7 +446,7 @@ final class IncidentDetector {
                 .filter(candidate -> !candidate.text.isEmpty() && !candidate.text.equals(change.evidence()))
                 .limit(CONTEXT_LINES_MAX)
                 .sorted(Comparator.comparingLong(Bucket::first))
-                .map(candidate -> LoggedException.firstLine(candidate.text))
+                .map(candidate -> LoggedException.truncatedFirstLine(candidate.text))
                 .toList();
     }
 }

@@ -119,9 +119,9 @@ public final class LiveIncidentMonitor {
             long now = store.nowMillis();
             PatternLookup patternLookup = new StoredPatternReader(rooms).loadLookup();
             // Drop expired counts, and move those older than an hour into the coarser history buckets.
-            signals.advance(now - HISTORY_MILLIS, now - HOUR_MILLIS, patternLookup);
+            signals.slideWindowAndRekey(now - HISTORY_MILLIS, now - HOUR_MILLIS, patternLookup);
             boolean isCaughtUp = read(rooms, patternLookup, now);
-            bytes = PROJECT_BYTES_MIN + signals.bytes();
+            bytes = PROJECT_BYTES_MIN + signals.estimateHeapBytes();
             List<AnomalyFinding> others = RecentAnomalyDetector.detect(store, rooms.project(), window, sensitivity);
             if (!isCaughtUp || signals.services.isEmpty()) {
                 return new Result(List.of(), others, isCaughtUp && backwardOffset < 0);
@@ -134,7 +134,7 @@ public final class LiveIncidentMonitor {
             RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
             Set<String> limits = new HashSet<>();
             List<LogIncident> incidents =
-                    new IncidentDetector(baseline).incidents(Progress.within(STEP_TIME_MAX), limits);
+                    new IncidentDetector(baseline).detectIncidents(Progress.within(STEP_TIME_MAX), limits);
             return new Result(
                     incidents,
                     others.stream()
@@ -169,9 +169,9 @@ public final class LiveIncidentMonitor {
                                 backwards));
                 List<RoomEvent<byte[]>> events = page.events();
                 events.stream()
-                        .flatMap(event -> query.matching(event).stream())
+                        .flatMap(event -> query.matchingRecords(event).stream())
                         .filter(record -> !record.entry().continuation())
-                        .forEach(record -> signals.add(
+                        .forEach(record -> signals.addIfTimestamped(
                                 record.withPattern(patternLookup.idOf(record.patternId())), services.of(record)));
                 if (backwards) {
                     boolean hasMore = page.more()

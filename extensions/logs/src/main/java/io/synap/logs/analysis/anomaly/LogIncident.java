@@ -16,7 +16,7 @@ public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> f
 
     /** Whether a pattern count finding, detected in windows of this width, is a duplicate of this incident. */
     public boolean explains(AnomalyFinding other, long windowMillis) {
-        long margin = Math.max(windowMillis, ErrorChangeDetector.LEAD_MILLIS);
+        long margin = Math.max(windowMillis, ErrorChangeDetector.ONSET_WINDOW_MILLIS);
         if (!other.overlaps(fromMillis - margin, toMillis + margin)) {
             return false;
         }

@@ -60,7 +60,7 @@ public final class LogScanExecutor {
     public ExtensionHandler handler(Calculation calculation) {
         return request -> {
             Duration timeout = Duration.ofMillis(request.integer(TIMEOUT_MS, 10_000));
-            request.checkRange();
+            request.checkTimeRange();
             if (!admissionPermits.tryAcquire()) {
                 throw overloaded();
             }

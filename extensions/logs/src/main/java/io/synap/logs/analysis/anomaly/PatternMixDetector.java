@@ -37,7 +37,7 @@ final class PatternMixDetector {
     }
 
     void add(LogCountSeries pattern, LogCountBucket[] buckets, SeasonalBaseline baseline) {
-        for (int window = baseline.first; window <= baseline.last; window++) {
+        for (int window = baseline.firstBaselineWindow; window <= baseline.lastBaselineWindow; window++) {
             double count = baseline.counts[window];
             double mean = baseline.expected[window];
             records[window] += count;

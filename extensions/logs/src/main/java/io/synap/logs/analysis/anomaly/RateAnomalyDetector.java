@@ -78,10 +78,10 @@ final class RateAnomalyDetector {
                 .toArray();
     }
 
-    /** @param existing findings that are already reported and must not be duplicated */
-    List<AnomalyFinding> findings(List<AnomalyFinding> existing, Progress progress) {
+    /** @param reportedFindings findings that are already reported and must not be duplicated */
+    List<AnomalyFinding> detectAnomalies(List<AnomalyFinding> reportedFindings, Progress progress) {
         List<AnomalyFinding> findings = new ArrayList<>();
-        PatternMixDetector mix = new PatternMixDetector(windows);
+        PatternMixDetector patternMixDetector = new PatternMixDetector(windows);
         for (LogCountSeries series : examinedSeries) {
             if (!progress.shouldContinue(1)) {
                 limitsReached.add("The time ended before all patterns were examined for frequency and silence.");
@@ -100,12 +100,12 @@ final class RateAnomalyDetector {
                 addSilences(series, buckets, baseline, findings);
             }
             if (series.isPattern()) {
-                mix.add(series, buckets, baseline);
+                patternMixDetector.add(series, buckets, baseline);
             }
         }
         List<AnomalyFinding> all = new ArrayList<>(withoutUsualBursts(AnomalyDeduplicator.deduplicate(findings)));
-        mix.findings(sensitivity).stream()
-                .filter(finding -> Stream.concat(findings.stream(), existing.stream())
+        patternMixDetector.findings(sensitivity).stream()
+                .filter(finding -> Stream.concat(findings.stream(), reportedFindings.stream())
                         .noneMatch(
                                 other -> other.patternId() != null && other.overlaps(finding.fromMs(), finding.toMs())))
                 .forEach(all::add);
@@ -152,7 +152,7 @@ final class RateAnomalyDetector {
         for (int window = 0; window < buckets.length; window++) {
             double count = baseline.counts[window];
             // A window is incomplete where the series starts or ends, and an empty one belongs to a silence.
-            boolean canDrop = window > 0
+            boolean hasNonEmptyNeighbors = window > 0
                     && window < buckets.length - 1
                     && buckets[window - 1].count > 0
                     && buckets[window + 1].count > 0;
@@ -160,8 +160,8 @@ final class RateAnomalyDetector {
             // A score below 1 can still extend an episode if it reaches CONTINUATION_SCORE.
             if (score >= AnomalyEpisode.CONTINUATION_SCORE
                     && count > 0
-                    && (sign > 0 || canDrop)
-                    && !isSeasonal(baseline, window, sign)) {
+                    && (sign > 0 || hasNonEmptyNeighbors)
+                    && !matchesSeasonalPeer(baseline, window, sign)) {
                 scores[window] = score;
             }
         }
@@ -175,7 +175,7 @@ final class RateAnomalyDetector {
                 continue;
             }
             double expected = baseline.expected[episode.peak()];
-            double statisticalThreshold = baseline.threshold(expected, zScoreThreshold, count);
+            double statisticalThreshold = baseline.findCountAtZScore(expected, zScoreThreshold, count);
             boolean usesRecurrenceThreshold = recurrenceThreshold > Math.pow(statisticalThreshold, sign);
             double threshold = usesRecurrenceThreshold ? Math.pow(recurrenceThreshold, sign) : statisticalThreshold;
             String reason = usesRecurrenceThreshold
@@ -190,7 +190,8 @@ final class RateAnomalyDetector {
                     buckets[episode.peak()],
                     "The " + series.noun() + " had " + AnomalyTextFormat.number(count) + " records in "
                             + AnomalyTextFormat.duration((double) windows.widthMillis())
-                            + " where " + AnomalyTextFormat.number(expected) + " are usual " + baseline.describe()
+                            + " where " + AnomalyTextFormat.number(expected) + " are usual "
+                            + baseline.describeSeasonality()
                             + "; the threshold is "
                             + AnomalyTextFormat.number(threshold) + ", " + reason + "."));
         }
@@ -199,8 +200,8 @@ final class RateAnomalyDetector {
     /**
      * Whether the count is within 75% of the z-score threshold of the count at the same time on another day or week.
      */
-    private boolean isSeasonal(SeasonalBaseline baseline, int window, int sign) {
-        return Arrays.stream(baseline.seasonalCounts(window))
+    private boolean matchesSeasonalPeer(SeasonalBaseline baseline, int window, int sign) {
+        return Arrays.stream(baseline.longerSeasonPeerCounts(window))
                 .anyMatch(peer -> sign * baseline.zScore(baseline.counts[window], peer + 0.5) < zScoreThreshold * 0.75);
     }
 
@@ -212,7 +213,7 @@ final class RateAnomalyDetector {
     }
 
     /** Returns the third-longest gap, but at least half a window. */
-    private double longGapMillis(LogCountBucket[] buckets, int[] nonEmptyWindows) {
+    private double thirdLongestGapMillis(LogCountBucket[] buckets, int[] nonEmptyWindows) {
         long[] gaps = IntStream.range(1, nonEmptyWindows.length)
                 .mapToLong(i -> buckets[nonEmptyWindows[i]].firstMillis - buckets[nonEmptyWindows[i - 1]].lastMillis)
                 .sorted()
@@ -230,14 +231,15 @@ final class RateAnomalyDetector {
             return;
         }
         double[] sourceCounts = sourceCounts(series);
-        boolean hasEnded = series.isFile();
+        boolean isUploadedFile = series.isFile();
         double[] missingRecords = new double[nonEmptyWindows.length];
         for (int i = 0; i < nonEmptyWindows.length; i++) {
             // There is no gap after the end of an uploaded file, so 0 skips the loop.
-            int next = i + 1 < nonEmptyWindows.length ? nonEmptyWindows[i + 1] : hasEnded ? 0 : buckets.length - 1;
+            int next =
+                    i + 1 < nonEmptyWindows.length ? nonEmptyWindows[i + 1] : isUploadedFile ? 0 : buckets.length - 1;
             for (int window = nonEmptyWindows[i] + 1; window < next; window++) {
-                double usual =
-                        Arrays.stream(baseline.seasonalCounts(window)).reduce(baseline.expected[window], Math::min);
+                double usual = Arrays.stream(baseline.longerSeasonPeerCounts(window))
+                        .reduce(baseline.expected[window], Math::min);
                 missingRecords[i] += series.isPattern() && sourceCounts[window] == 0 ? 0 : usual;
             }
         }
@@ -245,13 +247,14 @@ final class RateAnomalyDetector {
         Arrays.sort(sorted);
         // Skip the longest gaps, which may be silences themselves.
         double usualMissingRecords = sorted[sorted.length - (nonEmptyWindows.length < 50 ? 2 : 3)];
-        double extremeGapMillis = EXTREME_GAP_FACTOR * longGapMillis(buckets, nonEmptyWindows);
+        double extremeGapMillis = EXTREME_GAP_FACTOR * thirdLongestGapMillis(buckets, nonEmptyWindows);
         for (int i = WINDOWS_MIN - 1; i < nonEmptyWindows.length; i++) {
             LogCountBucket before = buckets[nonEmptyWindows[i]];
             long end =
                     i + 1 < nonEmptyWindows.length ? buckets[nonEmptyWindows[i + 1]].firstMillis : windows.endMillis();
             // The burst size is only estimated from the variance, so ignore it for an extreme gap.
-            double burstSize = (double) (end - before.lastMillis) >= extremeGapMillis ? 1 : baseline.burstSize();
+            double burstSize =
+                    (double) (end - before.lastMillis) >= extremeGapMillis ? 1 : baseline.estimateBurstSize();
             // An empty Poisson gap reaches the z-score z at z * z / 2 missing records. Require 1.5 times as many,
             // counted in bursts.
             double threshold =

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 final class RateRiseScan {
     /** A rise must have at least this multiple of the baseline rate. */
-    static final double FACTOR_MIN = 3;
+    static final double RISE_FACTOR_MIN = 3;
 
     /** The minimum duration of a sustained rise. Shorter intervals are scored as if they lasted this long. */
     static final long SUSTAINED_MILLIS = 15_000;
@@ -73,10 +73,10 @@ final class RateRiseScan {
     private final double[][] baselineExposure;
 
     /** Prefix sums of the event counts, excluding detected intervals. */
-    private final double[] baselineCounts;
+    private final double[] baselineCountPrefixSums;
 
     /** Prefix sums of the excluded buckets. Equal values at both ends mean that a range has no excluded bucket. */
-    private final int[] excludedCounts;
+    private final int[] excludedBucketPrefixSums;
 
     /**
      * @param traffic the events must rise relative to each of these series
@@ -89,8 +89,8 @@ final class RateRiseScan {
         bucketCount = events.buckets.size();
         exposureAtStart = new double[traffic.size() + 1][bucketCount];
         exposureAtEnd = new double[traffic.size() + 1][bucketCount];
-        baselineCounts = new double[bucketCount + 1];
-        excludedCounts = new int[bucketCount + 1];
+        baselineCountPrefixSums = new double[bucketCount + 1];
+        excludedBucketPrefixSums = new int[bucketCount + 1];
         for (int i = 0; i < bucketCount; i++) {
             Bucket bucket = events.buckets.get(i);
             exposureAtStart[0][i] = (double) (bucket.first() - startMillis);
@@ -107,13 +107,13 @@ final class RateRiseScan {
     private void resetBaseline() {
         Arrays.setAll(baselineExposure, dimension -> exposureAtStart[dimension].clone());
         for (int i = 0; i < bucketCount; i++) {
-            baselineCounts[i + 1] =
-                    baselineCounts[i] + (double) events.buckets.get(i).count();
+            baselineCountPrefixSums[i + 1] =
+                    baselineCountPrefixSums[i] + (double) events.buckets.get(i).count();
         }
     }
 
     /** Returns the rises in chronological order, excluding recurring ones. Call only once. */
-    List<Rise> rises(double evidenceMin) {
+    List<Rise> findRises(double evidenceMin) {
         List<Interval> intervals = new ArrayList<>();
         for (Interval best = findBestInterval();
                 best.evidence >= evidenceMin - JOIN_EVIDENCE_MARGIN && intervals.size() < INTERVALS_MAX;
@@ -125,13 +125,13 @@ final class RateRiseScan {
         List<Interval> joined = new ArrayList<>();
         for (Interval interval : intervals) {
             // Join two intervals if the gap is no longer than the shorter one, or than SUSTAINED_MILLIS.
-            boolean continues = !joined.isEmpty()
+            boolean joinsPreviousInterval = !joined.isEmpty()
                     && exposureAtStart[0][interval.first] - exposureAtEnd[0][joined.getLast().last]
                             <= Math.max(SUSTAINED_MILLIS, Math.min(millis(interval), millis(joined.getLast())));
-            joined.add(continues ? new Interval(joined.removeLast().first, interval.last, 0) : interval);
+            joined.add(joinsPreviousInterval ? new Interval(joined.removeLast().first, interval.last, 0) : interval);
         }
         SignalTimeline baselineEvents = new SignalTimeline(IntStream.range(0, bucketCount)
-                .filter(i -> excludedCounts[i] == excludedCounts[i + 1])
+                .filter(i -> excludedBucketPrefixSums[i] == excludedBucketPrefixSums[i + 1])
                 .mapToObj(events.buckets::get));
         // Return weak intervals outside any rise to the baseline. Otherwise a rare, steady error would have no
         // baseline.
@@ -144,8 +144,8 @@ final class RateRiseScan {
             }
         }
         return rises.stream()
-                .filter(rise -> !recurs(rise, rises)
-                        && differsFromAllEarlier(rise)
+                .filter(rise -> !recursSinceLogStart(rise, rises)
+                        && isDenserThanEarlierEvents(rise)
                         && exceedsEarlierPeaks(rise, baselineEvents))
                 .toList();
     }
@@ -178,7 +178,8 @@ final class RateRiseScan {
      * time; otherwise {@code best}.
      */
     private Interval betterOf(Interval best, int first, int last) {
-        if (excludedCounts[first] != excludedCounts[last + 1] || exposureAtStart[0][first] < BASELINE_MILLIS_MIN) {
+        if (excludedBucketPrefixSums[first] != excludedBucketPrefixSums[last + 1]
+                || exposureAtStart[0][first] < BASELINE_MILLIS_MIN) {
             return best;
         }
         double evidence = evidence(first, last);
@@ -186,8 +187,8 @@ final class RateRiseScan {
     }
 
     private double evidence(int first, int last) {
-        double count = baselineCounts[last + 1] - baselineCounts[first];
-        return logLikelihoodRatio(baselineCounts[first], count, exposureRatio(first, last, count));
+        double count = baselineCountPrefixSums[last + 1] - baselineCountPrefixSums[first];
+        return logLikelihoodRatio(baselineCountPrefixSums[first], count, exposureRatio(first, last, count));
     }
 
     /**
@@ -217,7 +218,7 @@ final class RateRiseScan {
      * log-likelihood ratio of one count against its mean. Returns 0 for a rise below FACTOR_MIN.
      */
     private static double logLikelihoodRatio(double baselineCount, double count, double exposureRatio) {
-        if (exposureRatio <= 0 || count < FACTOR_MIN * baselineCount * exposureRatio) {
+        if (exposureRatio <= 0 || count < RISE_FACTOR_MIN * baselineCount * exposureRatio) {
             return 0;
         }
         double pooled = (baselineCount + count) / (1 + exposureRatio);
@@ -226,11 +227,11 @@ final class RateRiseScan {
     }
 
     private void excludeFromBaseline(Interval interval) {
-        double[] counts = baselineCounts.clone();
+        double[] counts = baselineCountPrefixSums.clone();
         for (int i = interval.first + 1; i <= bucketCount; i++) {
             int end = Math.min(i, interval.last + 1);
-            excludedCounts[i] += end - interval.first;
-            baselineCounts[i] -= counts[end] - counts[interval.first];
+            excludedBucketPrefixSums[i] += end - interval.first;
+            baselineCountPrefixSums[i] -= counts[end] - counts[interval.first];
             for (int dimension = 0; dimension < exposureAtStart.length && i < bucketCount; dimension++) {
                 baselineExposure[dimension][i] -=
                         exposureAtEnd[dimension][end - 1] - exposureAtStart[dimension][interval.first];
@@ -247,14 +248,14 @@ final class RateRiseScan {
         double independenceFactor = Math.min(1, (2 * inside.bursts() - 1) / count);
         return new Rise(
                 inside,
-                baselineCounts[interval.first] * exposureRatio,
+                baselineCountPrefixSums[interval.first] * exposureRatio,
                 independenceFactor * evidence(interval.first, interval.last));
     }
 
     /** Whether similar rises recur from the start of the log: three periodically, or five at any interval. */
-    private boolean recurs(Rise rise, List<Rise> rises) {
+    private boolean recursSinceLogStart(Rise rise, List<Rise> rises) {
         SignalTimeline peers = new SignalTimeline(rises.stream()
-                .filter(other -> FACTOR_MIN * (double) other.events.count() >= (double) rise.events.count())
+                .filter(other -> RISE_FACTOR_MIN * (double) other.events.count() >= (double) rise.events.count())
                 .map(other -> other.events.buckets.getFirst()));
         return (peers.buckets.size() >= 5 || peers.isPeriodic(2))
                 && (double) (peers.first() - startMillis) <= 2 * peers.typicalPauseMillis();
@@ -264,7 +265,7 @@ final class RateRiseScan {
      * Whether the rise has at most a third of the gap length, or at least twice the rate, of all earlier events,
      * including excluded ones. This keeps a recurring job's later runs from being reported.
      */
-    private boolean differsFromAllEarlier(Rise rise) {
+    private boolean isDenserThanEarlierEvents(Rise rise) {
         SignalTimeline before = events.slice(startMillis, rise.from());
         if (before.count() == 0) {
             return true;
@@ -272,7 +273,7 @@ final class RateRiseScan {
         double earlierPauseMillis = Math.max(
                 before.typicalPauseMillis(),
                 (double) Math.max(before.first() - startMillis, rise.from() - before.last()) / 2);
-        return earlierPauseMillis >= FACTOR_MIN * rise.events.typicalPauseMillis()
+        return earlierPauseMillis >= RISE_FACTOR_MIN * rise.events.typicalPauseMillis()
                 || (double) rise.events.count() / (double) rise.millis()
                         >= 2.0 * (double) before.count() / (double) (rise.from() - startMillis);
     }

@@ -41,24 +41,24 @@ public final class RecentAnomalyDetector {
     private final long nowMillis;
 
     /** The start of the trailing window for which findings are reported. */
-    private final long fromMillis;
+    private final long reportWindowStartMillis;
 
     private final AnomalySensitivity sensitivity;
     /** The latest version of each of the most frequent patterns, by id. */
     private final Map<String, PatternActivity> activePatterns = new HashMap<>();
 
     /** The patterns first seen within the baseline period, by id. */
-    private final Map<String, PatternSummary> recentPatterns = new HashMap<>();
+    private final Map<String, PatternSummary> recentlyCreatedPatterns = new HashMap<>();
 
     /** The earliest time at which any of the patterns was first seen. */
-    private long startMillis = Long.MAX_VALUE;
+    private long earliestFirstSeenMillis = Long.MAX_VALUE;
 
     /** The total record count of the patterns that are older than the trailing window. */
-    private long recordsBefore;
+    private long olderPatternRecordCount;
 
     RecentAnomalyDetector(long nowMillis, Duration window, AnomalySensitivity sensitivity) {
         this.nowMillis = nowMillis;
-        this.fromMillis = nowMillis - Math.min(window.toMillis(), HOUR_MILLIS);
+        this.reportWindowStartMillis = nowMillis - Math.min(window.toMillis(), HOUR_MILLIS);
         this.sensitivity = sensitivity;
     }
 
@@ -73,21 +73,21 @@ public final class RecentAnomalyDetector {
         LogProjectRooms rooms = store.rooms(project);
         RecentAnomalyDetector detector = new RecentAnomalyDetector(store.nowMillis(), window, sensitivity);
         new StoredPatternReader(rooms)
-                .activeSince(detector.nowMillis - HISTORY_MILLIS - AnomalyTimeWindows.DAY_MILLIS)
-                .forEach(detector::add);
-        return detector.findings();
+                .activityOfPatternsSeenSince(detector.nowMillis - HISTORY_MILLIS - AnomalyTimeWindows.DAY_MILLIS)
+                .forEach(detector::addPatternActivity);
+        return detector.detectAnomalies();
     }
 
-    void add(PatternActivity activity) {
+    void addPatternActivity(PatternActivity activity) {
         PatternSummary pattern = activity.pattern();
         long firstSeenMillis = Objects.requireNonNullElse(pattern.firstSeenMs(), Long.MAX_VALUE);
-        startMillis = Math.min(startMillis, firstSeenMillis);
-        recordsBefore += firstSeenMillis < fromMillis ? pattern.count() : 0;
+        earliestFirstSeenMillis = Math.min(earliestFirstSeenMillis, firstSeenMillis);
+        olderPatternRecordCount += firstSeenMillis < reportWindowStartMillis ? pattern.count() : 0;
         if (pattern.ignored()) {
             return;
         }
         if (firstSeenMillis >= nowMillis - HISTORY_MILLIS && firstSeenMillis <= nowMillis) {
-            recentPatterns.put(pattern.id(), pattern);
+            recentlyCreatedPatterns.put(pattern.id(), pattern);
         }
         if (Objects.requireNonNullElse(pattern.lastSeenMs(), 0L) >= nowMillis - HISTORY_MILLIS) {
             activePatterns.put(pattern.id(), activity);
@@ -102,17 +102,17 @@ public final class RecentAnomalyDetector {
         }
     }
 
-    List<AnomalyFinding> findings() {
-        if (startMillis > nowMillis - WARM_UP_MILLIS) {
+    List<AnomalyFinding> detectAnomalies() {
+        if (earliestFirstSeenMillis > nowMillis - WARM_UP_MILLIS) {
             return List.of();
         }
-        long start = Math.max(startMillis, nowMillis - HISTORY_MILLIS) / MINUTE_MILLIS * MINUTE_MILLIS;
+        long start = Math.max(earliestFirstSeenMillis, nowMillis - HISTORY_MILLIS) / MINUTE_MILLIS * MINUTE_MILLIS;
         AnomalyTimeWindows windows = new AnomalyTimeWindows(
                 start, MINUTE_MILLIS, (int) ((nowMillis - start) / MINUTE_MILLIS) + 1, nowMillis, ZoneOffset.UTC);
         TimeBucketCounts counts = new TimeBucketCounts(new PatternLookup(Map.of(), Map.of()), new HashSet<>());
         counts.bucketWidthMillis = MINUTE_MILLIS;
         for (PatternActivity activity : activePatterns.values()) {
-            LogCountSeries series = series(activity.pattern());
+            LogCountSeries series = newEmptySeries(activity.pattern());
             series.buckets = new TreeMap<>();
             for (PatternActivity.Span span : activity.spans()) {
                 if (span.widthMillis() == MINUTE_MILLIS && span.startMillis() >= start) {
@@ -129,8 +129,8 @@ public final class RecentAnomalyDetector {
         List<AnomalyFinding> newPatternFindings = newPatternFindings();
         // The lambda is a progress callback that never stops the detector.
         Stream<AnomalyFinding> changes = new RateAnomalyDetector(counts, windows, sensitivity, new HashSet<>())
-                .findings(newPatternFindings, share -> true).stream()
-                        .filter(finding -> finding.toMs() > fromMillis && !alsoOccurredYesterday(finding))
+                .detectAnomalies(newPatternFindings, share -> true).stream()
+                        .filter(finding -> finding.toMs() > reportWindowStartMillis && !alsoOccurredYesterday(finding))
                         .filter(finding -> newPatternFindings.stream()
                                 .noneMatch(other -> Objects.equals(other.patternId(), finding.patternId())));
         return Stream.of(newPatternFindings.stream(), changes, projectSilences(counts, windows))
@@ -151,13 +151,13 @@ public final class RecentAnomalyDetector {
         TimeBucketCounts counts = new TimeBucketCounts(new PatternLookup(Map.of(), Map.of()), new HashSet<>());
         counts.sources.put(project.id, project);
         return new RateAnomalyDetector(counts, windows, sensitivity, new HashSet<>())
-                .findings(List.of(), share -> true).stream()
-                        .filter(finding -> finding.kind() == Kind.SILENCE && finding.toMs() > fromMillis)
+                .detectAnomalies(List.of(), share -> true).stream()
+                        .filter(finding -> finding.kind() == Kind.SILENCE && finding.toMs() > reportWindowStartMillis)
                         .filter(finding -> finding.toMs() - finding.fromMs() >= SHIPPER_LAG_MILLIS_MAX
                                 && !alsoOccurredYesterday(finding));
     }
 
-    private static LogCountSeries series(PatternSummary pattern) {
+    private static LogCountSeries newEmptySeries(PatternSummary pattern) {
         LogCountSeries series = new LogCountSeries(pattern.id(), pattern.template());
         series.level = LogEntryLevel.of(pattern.severity());
         return series;
@@ -165,25 +165,25 @@ public final class RecentAnomalyDetector {
 
     private List<AnomalyFinding> newPatternFindings() {
         // Ignore patterns first seen during warm-up.
-        List<PatternSummary> afterWarmUp = recentPatterns.values().stream()
-                .filter(pattern -> firstSeenMillis(pattern) >= startMillis + WARM_UP_MILLIS)
+        List<PatternSummary> afterWarmUp = recentlyCreatedPatterns.values().stream()
+                .filter(pattern -> firstSeenMillis(pattern) >= earliestFirstSeenMillis + WARM_UP_MILLIS)
                 .toList();
-        double recordsPerNewPattern = (double) recordsBefore
+        double recordsPerNewPattern = (double) olderPatternRecordCount
                 / (double) (1
                         + afterWarmUp.stream()
-                                .filter(pattern -> firstSeenMillis(pattern) < fromMillis)
+                                .filter(pattern -> firstSeenMillis(pattern) < reportWindowStartMillis)
                                 .count());
         return afterWarmUp.stream()
-                .filter(pattern -> firstSeenMillis(pattern) >= fromMillis)
+                .filter(pattern -> firstSeenMillis(pattern) >= reportWindowStartMillis)
                 .<AnomalyFinding>mapMulti((pattern, out) -> {
-                    LogCountSeries series = series(pattern);
+                    LogCountSeries series = newEmptySeries(pattern);
                     series.total.add(
                             pattern.count(),
                             firstSeenMillis(pattern),
                             Objects.requireNonNullElse(pattern.lastSeenMs(), nowMillis));
                     if (recordsPerNewPattern >= NewPatternDetector.threshold(series.level, sensitivity)) {
                         out.accept(NewPatternDetector.finding(
-                                series, series.total, recordsBefore, recordsPerNewPattern, sensitivity));
+                                series, series.total, olderPatternRecordCount, recordsPerNewPattern, sensitivity));
                     }
                 })
                 .sorted(AnomalyDetector.ORDER)

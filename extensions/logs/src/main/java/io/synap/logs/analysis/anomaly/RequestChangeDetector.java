@@ -26,7 +26,7 @@ final class RequestChangeDetector {
     private static final double SEVERE_SLOWDOWN_SHARE_MIN = 0.8;
 
     /** A change is attributed to a single route if that route has this fraction of the failures. */
-    private static final double ROUTE_SHARE = 0.85;
+    private static final double SINGLE_ROUTE_SHARE_MIN = 0.85;
 
     /** The minimum fraction of requests that a slowdown or a rise of 4xx responses must affect. */
     private static final double AFFECTED_SHARE_MIN = 0.2;
@@ -49,8 +49,9 @@ final class RequestChangeDetector {
         this.service = service;
     }
 
-    List<SignalChange> changes() {
-        return Stream.of(statusChanges(5), statusChanges(4), latencyChanges())
+    List<SignalChange> detectChanges() {
+        // The arguments are the HTTP status classes 5xx and 4xx.
+        return Stream.of(detectStatusClassChanges(5), detectStatusClassChanges(4), detectLatencyChanges())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -59,7 +60,7 @@ final class RequestChangeDetector {
      * Tests each status code separately, so that a steady code cannot mask another. Merges overlapping rises within a
      * status class.
      */
-    private List<SignalChange> statusChanges(int statusClass) {
+    private List<SignalChange> detectStatusClassChanges(int statusClass) {
         List<SignalSeries> statusSeries = service.seriesOf(Signal.STATUS).stream()
                 .filter(candidate -> candidate.key.code() / 100 == statusClass)
                 .toList();
@@ -67,9 +68,12 @@ final class RequestChangeDetector {
         for (SignalSeries series : statusSeries) {
             SignalTimeline requests = service.timeline(Signal.REQUESTS, series.key.route());
             if (requests.count() > 0) {
-                baseline.rises(series.timeline(), requests.first(), List.of(requests), /* isShare= */ true).stream()
+                baseline
+                        .findSignificantRises(
+                                series.timeline(), requests.first(), List.of(requests), /* isShare= */ true)
+                        .stream()
                         .filter(candidate -> statusClass == 5
-                                || (baseline.persists(candidate) && displacesSuccesses(candidate, requests)))
+                                || (baseline.isLongLasting(candidate) && displacesSuccesses(candidate, requests)))
                         .forEach(candidate -> rises.add(new StatusRise(series, candidate)));
             }
         }
@@ -80,7 +84,7 @@ final class RequestChangeDetector {
             for (; next < rises.size() && rises.get(next).rise.from() <= to + RateRiseScan.SUSTAINED_MILLIS; next++) {
                 to = Math.max(to, rises.get(next).rise.to());
             }
-            changes.add(statusChange(rises.subList(first, next), statusSeries, to));
+            changes.add(mergeIntoStatusChange(rises.subList(first, next), statusSeries, to));
         }
         return changes;
     }
@@ -104,7 +108,7 @@ final class RequestChangeDetector {
      * Merges overlapping rises into one change that ends at {@code to}, attributed to a single route or to the whole
      * service.
      */
-    private SignalChange statusChange(List<StatusRise> rises, List<SignalSeries> statusSeries, long to) {
+    private SignalChange mergeIntoStatusChange(List<StatusRise> rises, List<SignalSeries> statusSeries, long to) {
         StatusRise first = rises.getFirst();
         long from = first.rise.from();
         SortedSet<Integer> codes = rises.stream()
@@ -135,7 +139,7 @@ final class RequestChangeDetector {
                                 .noneMatch(candidate ->
                                         candidate.series.key.route().isEmpty())
                         || failures.getOrDefault(routes.getFirst(), 0.0)
-                                >= ROUTE_SHARE * failures.getOrDefault("", 0.0));
+                                >= SINGLE_ROUTE_SHARE_MIN * failures.getOrDefault("", 0.0));
         // The empty route stands for all requests of the service.
         change.route = isSingleRoute ? routes.getFirst() : "";
         SignalTimeline requests = service.timeline(Signal.REQUESTS, change.route);
@@ -152,16 +156,16 @@ final class RequestChangeDetector {
                 .max()
                 .orElseThrow();
         change.measure = new Measure(
-                Math.sqrt(evidence / baseline.evidenceMin()),
+                Math.sqrt(evidence / baseline.significanceThreshold()),
                 share,
                 baselineShare,
-                Math.min(share, RateRiseScan.FACTOR_MIN * baselineShare));
+                Math.min(share, RateRiseScan.RISE_FACTOR_MIN * baselineShare));
         change.explanation = service.name + " answered " + change.records + " requests"
                 + (isSingleRoute ? " for " + change.route : "") + " with status "
                 + codes.stream().map(String::valueOf).collect(Collectors.joining(" or ")) + " in "
                 + change.formatDuration()
-                + ": " + percent(share) + ", against " + percent(baselineShare) + " before."
-                + (isSingleRoute ? "" : routeList(routes));
+                + ": " + formatPercent(share) + ", against " + formatPercent(baselineShare) + " before."
+                + (isSingleRoute ? "" : formatMostAffectedRoutes(routes));
         return change;
     }
 
@@ -174,24 +178,24 @@ final class RequestChangeDetector {
                 .toList();
     }
 
-    private static String routeList(List<String> routes) {
+    private static String formatMostAffectedRoutes(List<String> routes) {
         return routes.isEmpty()
                 ? ""
                 : " Most affected: " + routes.stream().limit(3).collect(Collectors.joining(", ")) + ".";
     }
 
-    private static String percent(double share) {
+    private static String formatPercent(double share) {
         return AnomalyTextFormat.number(share < 0.1 ? 100 * share : Math.rint(100 * share)) + " %";
     }
 
     /** Detects slowdowns, and merges overlapping ones that belong to the same pattern or to the service's requests. */
-    private List<SignalChange> latencyChanges() {
+    private List<SignalChange> detectLatencyChanges() {
         Map<List<String>, List<SignalSeries>> histograms = service.seriesOf(Signal.DURATION).stream()
                 .sorted(Comparator.comparingInt(candidate -> candidate.key.code()))
                 .collect(Collectors.groupingBy(candidate ->
                         List.of(candidate.key.route(), candidate.key.patternId(), candidate.key.detail())));
         List<SignalChange> remaining = histograms.values().stream()
-                .flatMap(bands -> slowdowns(bands).stream())
+                .flatMap(bands -> detectSlowdowns(bands).stream())
                 .sorted(Comparator.comparing((SignalChange candidate) -> !candidate.startsIncident)
                         .thenComparingDouble(candidate -> -candidate.measure.score()))
                 .collect(Collectors.toCollection(ArrayList::new));
@@ -213,7 +217,7 @@ final class RequestChangeDetector {
                     .findFirst()
                     .orElse(best);
             representative.startsIncident = best.startsIncident;
-            representative.explanation += routes.size() > 1 ? routeList(routes) : "";
+            representative.explanation += routes.size() > 1 ? formatMostAffectedRoutes(routes) : "";
             changes.add(representative);
             remaining.removeAll(overlapping);
         }
@@ -226,21 +230,22 @@ final class RequestChangeDetector {
      *
      * @param bands the duration histogram, as one series per power of two in ascending order
      */
-    private List<SignalChange> slowdowns(List<SignalSeries> bands) {
+    private List<SignalChange> detectSlowdowns(List<SignalSeries> bands) {
         SignalTimeline all = SignalSeries.union(bands);
         List<SignalChange> changes = new ArrayList<>();
         for (int i = 1; i < bands.size(); i++) {
             List<SignalSeries> slow = bands.subList(i, bands.size());
             SignalSeries.Key key = slow.getFirst().key;
-            for (Rise rise : baseline.rises(SignalSeries.union(slow), all.first(), List.of(all), /* isShare= */ true)) {
-                double baselineMedian = median(bands, Long.MIN_VALUE, rise.from());
-                double slowMedian = median(slow, rise.from(), rise.to());
+            for (Rise rise : baseline.findSignificantRises(
+                    SignalSeries.union(slow), all.first(), List.of(all), /* isShare= */ true)) {
+                double baselineMedian = approximateMedian(bands, Long.MIN_VALUE, rise.from());
+                double slowMedian = approximateMedian(slow, rise.from(), rise.to());
                 double share = Math.min(
                         1, (double) rise.events().count() / Math.max(1, all.countBetween(rise.from(), rise.to())));
-                if (share < AFFECTED_SHARE_MIN || slowMedian < RateRiseScan.FACTOR_MIN * baselineMedian) {
+                if (share < AFFECTED_SHARE_MIN || slowMedian < RateRiseScan.RISE_FACTOR_MIN * baselineMedian) {
                     continue;
                 }
-                boolean hasUnit = !key.detail().startsWith(ServiceSignals.UNITLESS);
+                boolean hasUnit = !key.detail().startsWith(ServiceSignals.UNITLESS_PREFIX);
                 SignalChange change = new SignalChange(
                         service, slow.getFirst(), Kind.LATENCY, CausalRole.LATENCY, rise.events(), baseline);
                 boolean isSevere = slowMedian >= SEVERE_SLOWDOWN_FACTOR * baselineMedian
@@ -249,17 +254,17 @@ final class RequestChangeDetector {
                 boolean isNoticeable = isSevere
                         || (hasUnit && slowMedian - baselineMedian >= NOTICEABLE_MILLIS)
                         || rise.millis() >= LASTING_MILLIS;
-                change.startsIncident = baseline.persists(rise);
+                change.startsIncident = baseline.isLongLasting(rise);
                 change.route = key.route();
                 change.level = LogEntryLevel.WARN;
                 change.measure = new Measure(
-                        Math.sqrt(rise.evidence() / baseline.evidenceMin()),
+                        Math.sqrt(rise.evidence() / baseline.significanceThreshold()),
                         slowMedian,
                         baselineMedian,
                         Math.scalb(1.0, key.code()));
                 change.explanation = service.name + " was slow for " + change.formatDuration() + ": " + change.records
                         + (key.patternId().isEmpty() ? " requests" : " operations")
-                        + (key.route().isEmpty() ? "" : " for " + key.route()) + " (" + percent(share)
+                        + (key.route().isEmpty() ? "" : " for " + key.route()) + " (" + formatPercent(share)
                         + ") took at least " + formatAmount(change.measure.threshold(), hasUnit)
                         + ", typically " + formatAmount(slowMedian, hasUnit) + ", against "
                         + formatAmount(baselineMedian, hasUnit)
@@ -277,7 +282,7 @@ final class RequestChangeDetector {
     }
 
     /** Approximates the median in a time range by the mean of the histogram band that contains it. */
-    private static double median(List<SignalSeries> bands, long fromMillis, long toMillis) {
+    private static double approximateMedian(List<SignalSeries> bands, long fromMillis, long toMillis) {
         List<SignalTimeline> parts = bands.stream()
                 .map(candidate -> candidate.timeline().slice(fromMillis, toMillis))
                 .toList();

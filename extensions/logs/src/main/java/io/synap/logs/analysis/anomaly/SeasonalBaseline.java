@@ -21,7 +21,7 @@ final class SeasonalBaseline {
     private static final double SMALL_COUNT = 5;
 
     /** The minimum relative variation that is always tolerated. */
-    private static final double SPREAD_MIN = 0.1;
+    private static final double OVERDISPERSION_MIN = 0.1;
 
     private static final double BURST_SIZE_MAX = 10;
 
@@ -31,19 +31,19 @@ final class SeasonalBaseline {
     final double[] counts;
     final double[] expected;
     /** The first and the last window that the baseline is taken from. */
-    final int first;
+    final int firstBaselineWindow;
 
-    final int last;
+    final int lastBaselineWindow;
 
     private final long[] localWindowNumbers;
     private final long windowsPerDay;
     /** The season length in windows, or 0 if there is no seasonality. */
-    private final long period;
+    private final long periodWindows;
     /** A variance inflation factor for estimating the expected count from few peers. */
     private final double varianceInflation;
 
     /** The relative standard deviation of the counts beyond Poisson noise (overdispersion). */
-    private final double spread;
+    private final double overdispersion;
 
     /**
      * @param counts the record count of each time window
@@ -64,31 +64,34 @@ final class SeasonalBaseline {
         boolean limitToLifetime = lifetimeWindows >= LIFETIME_WINDOWS_MIN
                 && active.length >= LIFETIME_WINDOWS_MIN
                 && (lifetimeWindows < windowsPerDay || lifetimeWindows < counts.length - 2 * windowsPerDay);
-        first = limitToLifetime ? active[0] : 0;
-        last = limitToLifetime ? active[active.length - 1] : counts.length - 1;
-        int span = last - first + 1;
+        firstBaselineWindow = limitToLifetime ? active[0] : 0;
+        lastBaselineWindow = limitToLifetime ? active[active.length - 1] : counts.length - 1;
+        int span = lastBaselineWindow - firstBaselineWindow + 1;
         // Use weekly seasonality if the span provides about PEERS_MIN other weeks, or else daily seasonality if it
         // provides that many days.
-        period = span >= 7 * windowsPerDay * (PEERS_MIN + 1) - windowsPerDay
+        periodWindows = span >= 7 * windowsPerDay * (PEERS_MIN + 1) - windowsPerDay
                 ? 7 * windowsPerDay
                 : windowsPerDay > 1 && span > windowsPerDay * PEERS_MIN ? windowsPerDay : 0;
-        double[] baselineCounts = Arrays.copyOfRange(counts, first, last + 1);
+        double[] baselineCounts = Arrays.copyOfRange(counts, firstBaselineWindow, lastBaselineWindow + 1);
         double overallMean = robustMean(baselineCounts);
         expected = new double[counts.length];
         Arrays.fill(expected, overallMean);
-        if (period > 0) {
+        if (periodWindows > 0) {
             applySeasonality(overallMean);
         }
         // The divisor is the approximate number of peers.
-        varianceInflation = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEER_PERIODS, Math.max(2, span / period - 1)));
-        spread = estimateOverdispersion();
+        varianceInflation = 1
+                + 2.0 / (periodWindows == 0 ? span : Math.min(2 * PEER_PERIODS, Math.max(2, span / periodWindows - 1)));
+        overdispersion = estimateOverdispersion();
     }
 
     private void applySeasonality(double overallMean) {
         for (int window = 0; window < counts.length; window++) {
             // Outside the series' lifetime, extrapolate from its nearest periods.
-            long periodsOutsideLifetime = (window - Math.clamp(window, first, last)) / period;
-            double[] peers = peers(window, period, -periodsOutsideLifetime, first, last);
+            long periodsOutsideLifetime =
+                    (window - Math.clamp(window, firstBaselineWindow, lastBaselineWindow)) / periodWindows;
+            double[] peers =
+                    peerCounts(window, periodWindows, -periodsOutsideLifetime, firstBaselineWindow, lastBaselineWindow);
             // The few peers of a sparse series may all be zero by chance, so apply a lower bound that shrinks as the
             // number of peers grows.
             expected[window] = Math.max(robustMean(peers), Math.min(overallMean, SMALL_COUNT / peers.length));
@@ -99,7 +102,7 @@ final class SeasonalBaseline {
      * Returns the counts at the same local time in neighbouring periods, centred {@code periodShift} periods from the
      * window.
      */
-    private double[] peers(int window, long season, long periodShift, int from, int to) {
+    private double[] peerCounts(int window, long season, long periodShift, int from, int to) {
         double[] peers = new double[2 * PEER_PERIODS + 1];
         int count = 0;
         for (long periodOffset = periodShift - PEER_PERIODS;
@@ -138,7 +141,7 @@ final class SeasonalBaseline {
 
     /** Estimates the relative overdispersion, ignoring windows with an expected count below 1. */
     private double estimateOverdispersion() {
-        int[] busyWindows = IntStream.rangeClosed(first, last)
+        int[] busyWindows = IntStream.rangeClosed(firstBaselineWindow, lastBaselineWindow)
                 .filter(window -> expected[window] >= 1)
                 .toArray();
         // Dither the counts, so that the median of small integers does not jump.
@@ -154,7 +157,8 @@ final class SeasonalBaseline {
         double smallSampleFactor = 1 + 2 / Math.sqrt(busyWindows.length + 1.0);
         // Subtract the variance that Poisson noise explains, and widen the result if it rests on few windows.
         return Math.sqrt(Math.max(
-                        SPREAD_MIN * SPREAD_MIN, observedSpread * observedSpread - poissonVariance * smallSampleFactor))
+                        OVERDISPERSION_MIN * OVERDISPERSION_MIN,
+                        observedSpread * observedSpread - poissonVariance * smallSampleFactor))
                 * smallSampleFactor;
     }
 
@@ -169,14 +173,14 @@ final class SeasonalBaseline {
      */
     double zScore(double count, double mean) {
         double poissonZSquared = 2 * RobustStatistics.surprise(count, mean) / varianceInflation;
-        double variationZSquared = Math.pow(logRatio(count, mean) / spread, 2);
+        double variationZSquared = Math.pow(logRatio(count, mean) / overdispersion, 2);
         return poissonZSquared == 0 || variationZSquared == 0
                 ? 0
                 : Math.signum(count - mean) / Math.sqrt(1 / poissonZSquared + 1 / variationZSquared);
     }
 
     /** Finds by bisection the count between {@code mean} and {@code beyond} that has the given z-score. */
-    double threshold(double mean, double targetZScore, double beyond) {
+    double findCountAtZScore(double mean, double targetZScore, double beyond) {
         double within = mean;
         for (int i = 0; i < BISECTION_STEPS; i++) {
             double middle = (within + beyond) / 2;
@@ -193,24 +197,28 @@ final class SeasonalBaseline {
      * Returns the counts at the same time in the next longer season (days or weeks). They are too few for a baseline,
      * but can rule out an anomaly.
      */
-    double[] seasonalCounts(int window) {
-        long season = period == 0 && windowsPerDay > 1 ? windowsPerDay : 7 * windowsPerDay;
-        return period == season ? new double[0] : peers(window, season, 0, 0, counts.length - 1);
+    double[] longerSeasonPeerCounts(int window) {
+        long season = periodWindows == 0 && windowsPerDay > 1 ? windowsPerDay : 7 * windowsPerDay;
+        return periodWindows == season ? new double[0] : peerCounts(window, season, 0, 0, counts.length - 1);
     }
 
     /**
      * Estimates how many records arrive together, such as the lines of one request, as the variance-to-mean ratio of
      * the counts.
      */
-    double burstSize() {
+    double estimateBurstSize() {
         return Math.min(
                 BURST_SIZE_MAX,
-                1 + RobustStatistics.median(Arrays.copyOfRange(expected, first, last + 1)) * spread * spread);
+                1
+                        + RobustStatistics.median(
+                                        Arrays.copyOfRange(expected, firstBaselineWindow, lastBaselineWindow + 1))
+                                * overdispersion
+                                * overdispersion);
     }
 
-    String describe() {
-        return period == 0
+    String describeSeasonality() {
+        return periodWindows == 0
                 ? "over all windows"
-                : period == windowsPerDay ? "at this time of day" : "at this time of the week";
+                : periodWindows == windowsPerDay ? "at this time of day" : "at this time of the week";
     }
 }

@@ -32,9 +32,9 @@ final class ServiceSignals {
     private static final int SERIES_PER_SERVICE = 20;
 
     /** The name prefix of durations with an unknown unit. */
-    static final String UNITLESS = "?";
+    static final String UNITLESS_PREFIX = "?";
 
-    private static final List<String> UNITLESS_DURATIONS =
+    private static final List<String> UNITLESS_DURATION_FIELDS =
             List.of("duration", "latency", "elapsed", "response_time", "took");
 
     /** Matches a phrase of two to eight plain words, such as "No space left on device". */
@@ -119,7 +119,7 @@ final class ServiceSignals {
 
     private int bucketsMax = BUCKETS_MAX;
     private int seriesCount;
-    private long bytes;
+    private long bucketBytes;
 
     /** @param seriesMax the series limit; a series takes about 4 KB on average */
     ServiceSignals(int seriesMax, long examinedFromMillis, Set<String> limitsReached) {
@@ -129,7 +129,7 @@ final class ServiceSignals {
     }
 
     /** Adds a record. Skips an uploaded record that has no timestamp, and returns false for it. */
-    boolean add(Found record, String serviceName) {
+    boolean addIfTimestamped(Found record, String serviceName) {
         if (record.entry().timeNanos() == 0 && UploadedFileIds.matches(record.source())) {
             return false;
         }
@@ -148,10 +148,12 @@ final class ServiceSignals {
         service.resolution.add(millis);
         if (millis >= service.lastMillis) {
             service.lastMillis = millis;
-            service.lastLine = LoggedException.firstLine(entry.body());
+            service.lastLine = LoggedException.truncatedFirstLine(entry.body());
         }
-        addToAllSignals(service, new Observation(record, millis, LoggedRequest.of(entry), LoggedException.of(entry)));
-        if (bytes > (long) seriesMax * BYTES_PER_SERIES) {
+        addToAllSignals(
+                service,
+                new Observation(record, millis, LoggedRequest.of(entry), LoggedException.extractOrNull(entry)));
+        if (bucketBytes > (long) seriesMax * BYTES_PER_SERIES) {
             downsampleToBudget();
         }
     }
@@ -161,38 +163,42 @@ final class ServiceSignals {
         LogEntryLevel level = observation.record.entry().level();
         boolean isProblem = level.compareTo(LogEntryLevel.WARN) >= 0 || observation.exception != null;
         boolean hasFailed = request != null && request.status() >= 400;
-        addToSeries(service, SignalSeries.Key.of(Signal.ALL, ""), observation, 0, /* isEvidence= */ false);
+        addToSeries(service, SignalSeries.Key.of(Signal.ALL, ""), observation, 0, /* keepsExcerpt= */ false);
         if (!isProblem && !hasFailed) {
-            addToSeries(service, SignalSeries.Key.of(Signal.ROUTINE, ""), observation, 0, /* isEvidence= */ false);
+            addToSeries(service, SignalSeries.Key.of(Signal.ROUTINE, ""), observation, 0, /* keepsExcerpt= */ false);
         } else if (request == null && level.compareTo(LogEntryLevel.ERROR) >= 0) {
-            addToSeries(service, SignalSeries.Key.of(Signal.ERRORS, ""), observation, 0, /* isEvidence= */ true);
+            addToSeries(service, SignalSeries.Key.of(Signal.ERRORS, ""), observation, 0, /* keepsExcerpt= */ true);
         }
-        Map<String, Double> durationsByName = durations(observation.record.entry());
+        Map<String, Double> durationsByName = extractDurations(observation.record.entry());
         // A plain access log line counts only as a request. It is also a message if it has an exception, or a warning
         // or error text.
         if (request == null || observation.exception != null || (isProblem && request.hasOwnMessage())) {
             boolean isSlow =
                     durationsByName.values().stream().anyMatch(duration -> duration >= EXCERPT_DURATION_MILLIS_MIN);
-            addToSeries(service, messageKey(service, observation), observation, 0, isProblem || isSlow);
+            addToSeries(service, registerMessageKey(service, observation), observation, 0, isProblem || isSlow);
         }
         for (String route : request == null ? List.of("") : registerRoute(service, request)) {
             if (request != null) {
                 addToSeries(
-                        service, SignalSeries.Key.of(Signal.REQUESTS, route), observation, 0, /* isEvidence= */ false);
+                        service,
+                        SignalSeries.Key.of(Signal.REQUESTS, route),
+                        observation,
+                        0,
+                        /* keepsExcerpt= */ false);
                 if (hasFailed) {
                     addToSeries(
                             service,
                             new SignalSeries.Key(Signal.STATUS, route, "", "", request.status()),
                             observation,
                             0,
-                            /* isEvidence= */ true);
+                            /* keepsExcerpt= */ true);
                 }
             }
             String pattern = request == null ? observation.record.patternId() : "";
             durationsByName.forEach((name, value) -> {
                 // The histogram band is the value's binary exponent. Unitless values may be seconds, so their bands
                 // extend down to about 0.001.
-                int band = Math.max(name.startsWith(UNITLESS) ? -10 : 0, Math.getExponent(value));
+                int band = Math.max(name.startsWith(UNITLESS_PREFIX) ? -10 : 0, Math.getExponent(value));
                 addToSeries(
                         service,
                         new SignalSeries.Key(Signal.DURATION, route, pattern, name, band),
@@ -207,13 +213,13 @@ final class ServiceSignals {
      * Returns the entry's durations in milliseconds by name. If it has none, falls back to a numeric field such as
      * {@code latency}, whose unit is unknown.
      */
-    private Map<String, Double> durations(ParsedLogEntry entry) {
-        Map<String, Double> durationsByName = durationExtractor.of(entry);
-        for (String name : UNITLESS_DURATIONS) {
+    private Map<String, Double> extractDurations(ParsedLogEntry entry) {
+        Map<String, Double> durationsByName = durationExtractor.extractMillisByName(entry);
+        for (String name : UNITLESS_DURATION_FIELDS) {
             String text = durationsByName.isEmpty() ? entry.fields().get(name) : null;
             NumericVariableValue number = text == null ? null : NumericVariableValue.of(text);
             if (number != null) {
-                return Map.of(UNITLESS + name, number.amount());
+                return Map.of(UNITLESS_PREFIX + name, number.amount());
             }
         }
         return durationsByName;
@@ -236,11 +242,12 @@ final class ServiceSignals {
      * Exceptions add their type, and their throw site (origin) replaces the pattern if it is known. Also registers an
      * unseen error text, up to the limit.
      */
-    private SignalSeries.Key messageKey(Service service, Observation observation) {
+    private SignalSeries.Key registerMessageKey(Service service, Observation observation) {
         LoggedException exception = observation.exception;
         String detail = observation.record.entry().level().text();
         String pattern = exception == null || exception.origin().isEmpty() ? observation.record.patternId() : "";
-        String errorText = exception == null ? reason(observation.record.entry()) : exception.messageSignature();
+        String errorText =
+                exception == null ? extractTrailingReason(observation.record.entry()) : exception.messageSignature();
         if (exception != null || !errorText.isEmpty()) {
             detail += exception == null ? "" : " " + exception.type() + " " + exception.origin();
             Set<String> trackedErrorTexts = service.errorTextsByMessage.getOrDefault(pattern + detail, new HashSet<>());
@@ -258,7 +265,7 @@ final class ServiceSignals {
      * Extracts a trailing reason such as "Permission denied", which the pattern may hide in a wildcard. Returns an
      * empty string if there is none.
      */
-    private static String reason(ParsedLogEntry entry) {
+    private static String extractTrailingReason(ParsedLogEntry entry) {
         int colon = entry.level().compareTo(LogEntryLevel.WARN) < 0
                 ? -1
                 : entry.message().lastIndexOf(": ");
@@ -284,7 +291,8 @@ final class ServiceSignals {
             service.series.put(key, series);
             seriesCount++;
         }
-        bytes += series.add(observation, duration, observation.millis < examinedFromMillis, bucketsMax, keepsExcerpt);
+        bucketBytes +=
+                series.add(observation, duration, observation.millis < examinedFromMillis, bucketsMax, keepsExcerpt);
     }
 
     /**
@@ -308,11 +316,13 @@ final class ServiceSignals {
     /** Halves the bucket limit per series until the buckets use at most three quarters of the memory budget. */
     private void downsampleToBudget() {
         long target = (long) seriesMax * BYTES_PER_SERIES * 3 / 4;
-        for (bytes = downsampleAll(); bytes > target && bucketsMax > BUCKETS_MIN; bytes = downsampleAll()) {
+        for (bucketBytes = downsampleAll();
+                bucketBytes > target && bucketsMax > BUCKETS_MIN;
+                bucketBytes = downsampleAll()) {
             bucketsMax /= 2;
         }
         // If the target is unreachable, cap the estimate so that not every later record triggers another pass.
-        bytes = Math.min(bytes, target);
+        bucketBytes = Math.min(bucketBytes, target);
     }
 
     private long downsampleAll() {
@@ -323,8 +333,8 @@ final class ServiceSignals {
     }
 
     /** Estimates the heap size: the buckets plus a fixed overhead per series. */
-    long bytes() {
-        return bytes + (long) seriesCount * BYTES_PER_SERIES / 2;
+    long estimateHeapBytes() {
+        return bucketBytes + (long) seriesCount * BYTES_PER_SERIES / 2;
     }
 
     /**
@@ -333,7 +343,7 @@ final class ServiceSignals {
      * @param historyFromMillis buckets before this time are dropped
      * @param fromMillis buckets before this time move to the history
      */
-    void advance(long historyFromMillis, long fromMillis, PatternLookup patternLookup) {
+    void slideWindowAndRekey(long historyFromMillis, long fromMillis, PatternLookup patternLookup) {
         examinedFromMillis = fromMillis;
         for (Service service : services.values()) {
             List<SignalSeries> all = List.copyOf(service.series.values());

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class SessionAnomalyDetector {
     private static final long FIBONACCI_HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
     private static final int SESSIONS_MAX = 30_000;
-    private static final int PATTERNS_MAX = 32;
+    private static final int PATTERNS_PER_SESSION_MAX = 32;
     private static final int SESSIONS_MIN = 30;
 
     private static final class Session {
@@ -36,31 +36,31 @@ final class SessionAnomalyDetector {
     }
 
     private final Map<String, Session> sessions = new HashMap<>();
-    private final String attribute;
+    private final String sessionAttribute;
     private final AnomalySensitivity sensitivity;
     private final Set<String> limitsReached;
     /** A session is sampled if its hash has at least this many leading zero bits. */
     private int leadingZerosMin;
 
-    SessionAnomalyDetector(String attribute, AnomalySensitivity sensitivity, Set<String> limitsReached) {
-        this.attribute = attribute;
+    SessionAnomalyDetector(String sessionAttribute, AnomalySensitivity sensitivity, Set<String> limitsReached) {
+        this.sessionAttribute = sessionAttribute;
         this.sensitivity = sensitivity;
         this.limitsReached = limitsReached;
     }
 
     void add(Found record, LogCountSeries pattern) {
         String name = AnomalyTextFormat.abridge(
-                switch (attribute) {
+                switch (sessionAttribute) {
                     case "trace_id" -> record.entry().traceId();
                     case "thread" -> record.entry().thread();
-                    default -> record.entry().fields().getOrDefault(attribute, "");
+                    default -> record.entry().fields().getOrDefault(sessionAttribute, "");
                 });
         if (name.isEmpty() || !isSampled(name)) {
             return;
         }
         Session session = sessions.computeIfAbsent(name, Session::new);
         session.records.add(record);
-        if (session.patterns.size() < PATTERNS_MAX && !session.patterns.contains(pattern)) {
+        if (session.patterns.size() < PATTERNS_PER_SESSION_MAX && !session.patterns.contains(pattern)) {
             session.patterns.add(pattern);
         }
         while (sessions.size() > SESSIONS_MAX) {
@@ -74,7 +74,7 @@ final class SessionAnomalyDetector {
         return Long.numberOfLeadingZeros(name.hashCode() * FIBONACCI_HASH_MULTIPLIER) >= leadingZerosMin;
     }
 
-    List<AnomalyFinding> findings(long startMillis, long endMillis) {
+    List<AnomalyFinding> detectAnomalies(long startMillis, long endMillis) {
         if (sessions.size() < SESSIONS_MIN) {
             return List.of();
         }
@@ -91,12 +91,12 @@ final class SessionAnomalyDetector {
                 .toList();
         Map<String, AnomalyFinding> findings = new HashMap<>();
         if (completeSessions.size() >= SESSIONS_MIN) {
-            checkCooccurrence(
+            reportStepAnomalies(
                     completeSessions.stream()
-                            .filter(session -> session.patterns.size() < PATTERNS_MAX)
+                            .filter(session -> session.patterns.size() < PATTERNS_PER_SESSION_MAX)
                             .toList(),
                     findings);
-            checkSizes(completeSessions, findings);
+            reportOversizedSessions(completeSessions, findings);
         }
         return List.copyOf(findings.values());
     }
@@ -105,7 +105,7 @@ final class SessionAnomalyDetector {
      * Selects up to 64 of the most common patterns as steps and sets each session's step bits. Returns the steps by bit
      * index.
      */
-    private static List<LogCountSeries> markSteps(List<Session> examined) {
+    private static List<LogCountSeries> selectStepsAndSetBits(List<Session> examined) {
         Map<LogCountSeries, Integer> counts = new HashMap<>();
         examined.forEach(session -> session.patterns.forEach(pattern -> counts.merge(pattern, 1, Integer::sum)));
         List<LogCountSeries> steps = counts.entrySet().stream()
@@ -126,8 +126,8 @@ final class SessionAnomalyDetector {
         return steps;
     }
 
-    private void checkCooccurrence(List<Session> examined, Map<String, AnomalyFinding> findings) {
-        List<LogCountSeries> steps = markSteps(examined);
+    private void reportStepAnomalies(List<Session> examined, Map<String, AnomalyFinding> findings) {
+        List<LogCountSeries> steps = selectStepsAndSetBits(examined);
         // Count the sessions that contain each pair of steps. The diagonal counts the sessions per step.
         int[][] cooccurrences = new int[steps.size()][steps.size()];
         for (Session session : examined) {
@@ -145,20 +145,23 @@ final class SessionAnomalyDetector {
                         "\"" + AnomalyTextFormat.abridge(String.valueOf(steps.get(one).template)) + "\"";
                 long mask = 1L << one | 1L << other;
                 // Missing step: almost all sessions with the first step also have the second.
-                Measure missing = measureIfRare(sessionsWithStep - cooccurrences[one][other], sessionsWithStep);
-                if (missing != null) {
+                Measure missingStepMeasure =
+                        measureIfRare(sessionsWithStep - cooccurrences[one][other], sessionsWithStep);
+                if (missingStepMeasure != null) {
                     String text = "The session lacks this pattern, as only "
                             + AnomalyTextFormat.number(sessionsWithStep - cooccurrences[one][other]) + " of the "
                             + AnomalyTextFormat.number(sessionsWithStep) + " sessions with " + quotedTemplate + " do";
-                    reportMatchingSessions(examined, mask, 1L << one, steps.get(other), missing, text, findings);
+                    reportMatchingSessions(
+                            examined, mask, 1L << one, steps.get(other), missingStepMeasure, text, findings);
                 }
                 // Mutually exclusive steps: they occur together far less often than independent steps would.
-                Measure extra = measureIfRare(cooccurrences[one][other], sessionsWithStep * share);
-                if (extra != null && one < other) {
+                Measure exclusiveStepsMeasure = measureIfRare(cooccurrences[one][other], sessionsWithStep * share);
+                if (exclusiveStepsMeasure != null && one < other) {
                     String text = "The session has this pattern and " + quotedTemplate + ", as only "
                             + cooccurrences[one][other] + " sessions do where chance would give "
                             + AnomalyTextFormat.number(sessionsWithStep * share);
-                    reportMatchingSessions(examined, mask, mask, steps.get(other), extra, text, findings);
+                    reportMatchingSessions(
+                            examined, mask, mask, steps.get(other), exclusiveStepsMeasure, text, findings);
                 }
             }
         }
@@ -178,7 +181,7 @@ final class SessionAnomalyDetector {
     private static void reportMatchingSessions(
             List<Session> examined,
             long mask,
-            long steps,
+            long requiredStepBits,
             LogCountSeries pattern,
             Measure measure,
             String text,
@@ -186,7 +189,7 @@ final class SessionAnomalyDetector {
         String explanation =
                 text + "; up to " + AnomalyTextFormat.number(measure.threshold()) + " sessions count as an exception.";
         examined.stream()
-                .filter(session -> (session.steps & mask) == steps)
+                .filter(session -> (session.steps & mask) == requiredStepBits)
                 .forEach(session -> reportSession(session, pattern, measure, explanation, findings));
     }
 
@@ -209,14 +212,14 @@ final class SessionAnomalyDetector {
                 (one, other) -> other.score() > one.score() ? other : one);
     }
 
-    private void checkSizes(List<Session> examined, Map<String, AnomalyFinding> findings) {
+    private void reportOversizedSessions(List<Session> examined, Map<String, AnomalyFinding> findings) {
         double[] sizes = examined.stream()
                 .mapToDouble(session -> (double) session.records.count)
                 .sorted()
                 .toArray();
         // Extrapolate the outlier threshold from the upper tail of the sizes, leaving out the largest 1% (at least
         // three).
-        double threshold = ValueOutlierDetector.upperFence(
+        double threshold = ValueOutlierDetector.extrapolateOutlierThreshold(
                 rank -> sizes[(int) (sizes.length - 1 - rank)],
                 sizes.length,
                 Math.max(3, sizes.length / 100),

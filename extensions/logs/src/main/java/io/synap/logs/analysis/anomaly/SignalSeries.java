@@ -140,10 +140,10 @@ final class SignalSeries {
         if (observation.millis() < total.first()) {
             total.text = observation.excerpt();
             patternId = record.patternId();
-            template = LoggedException.firstLine(record.stored().template());
+            template = LoggedException.truncatedFirstLine(record.stored().template());
             exception = observation.exception();
             logger = AnomalyTextFormat.abridge(record.entry().logger());
-            message = LoggedException.firstLine(record.entry().message());
+            message = LoggedException.truncatedFirstLine(record.entry().message());
             isRequest = observation.request() != null;
         }
         total.records.add(record, observation.millis());

@@ -32,7 +32,7 @@ final class SilenceChangeDetector {
     private static final double GAP_FACTOR = 2.4;
 
     /** Files are copied one after another, so their ends can differ by this share of their length. */
-    private static final double FILE_END_SHARE = 0.02;
+    private static final double FILE_END_TOLERANCE_SHARE = 0.02;
 
     private final ChangeBaseline baseline;
     private final ServiceSignals.Service service;
@@ -48,7 +48,7 @@ final class SilenceChangeDetector {
     }
 
     /** Returns the silences, with overlapping ones merged. An error that stops does not count. */
-    List<SignalChange> changes() {
+    List<SignalChange> detectChanges() {
         List<SignalSeries> examined = new ArrayList<>();
         // Examine the total only if most records are routine. Silence in an error-only log is normal.
         if (2 * service.timeline(Signal.ROUTINE, "").count() > serviceRecords.count()) {
@@ -62,7 +62,7 @@ final class SilenceChangeDetector {
         // Sort whole-service silences first, then the strongest, because overlapping silences are merged into the
         // first.
         List<SignalChange> all = examined.stream()
-                .flatMap(candidate -> silences(candidate).stream())
+                .flatMap(candidate -> findSilences(candidate).stream())
                 .sorted(Comparator.comparing((SignalChange candidate) -> candidate.role)
                         .thenComparing(candidate -> !candidate.startsIncident)
                         .thenComparingDouble(candidate -> -candidate.measure.expected()))
@@ -84,7 +84,7 @@ final class SilenceChangeDetector {
         return changes;
     }
 
-    private List<SignalChange> silences(SignalSeries series) {
+    private List<SignalChange> findSilences(SignalSeries series) {
         SignalTimeline events = series.timeline();
         long[] sortedGaps = events.pauses();
         List<SignalChange> changes = new ArrayList<>();
@@ -112,9 +112,9 @@ final class SilenceChangeDetector {
                             >= Math.max(
                                     (double) (isLive ? SHIPPER_LAG_MILLIS_MAX : SILENCE_MILLIS_MIN),
                                     GAP_FACTOR * longOrdinaryGapMillis)
-                    && !isSeasonal(events, from, to)
+                    && !isQuietOnOtherDays(events, from, to)
                     && !(isOngoing && isWholeService && !isLive && !stoppedBeforeOtherServices())) {
-                evaluateGap(series, events.slice(baseline.allRecords.first(), from), to, isOngoing)
+                silenceIfSignificant(series, events.slice(baseline.allRecords.first(), from), to, isOngoing)
                         .ifPresent(changes::add);
             }
         }
@@ -135,7 +135,7 @@ final class SilenceChangeDetector {
                     .toList();
             cachedStoppedEarly = (!service.isUploaded
                             || (double) (baseline.endMillis - serviceRecords.last())
-                                    >= FILE_END_SHARE * (double) lifetimeMillis)
+                                    >= FILE_END_TOLERANCE_SHARE * (double) lifetimeMillis)
                     && others.stream().anyMatch(other -> other.first() < serviceRecords.last() - lifetimeMillis / 2)
                     && baseline.allRecords.countBetween(
                                     serviceRecords.last() + 1, serviceRecords.last() + lifetimeMillis)
@@ -153,7 +153,7 @@ final class SilenceChangeDetector {
      * Whether the same period a day or a week earlier or later is quiet too, with less than a third of the average
      * count. A tenth of the period is ignored at each end.
      */
-    private boolean isSeasonal(SignalTimeline events, long from, long to) {
+    private boolean isQuietOnOtherDays(SignalTimeline events, long from, long to) {
         long margin = (to - from) / 10;
         double mean = (double) events.count() * (double) (to - from) / (double) (events.last() + 1 - events.first());
         return LongStream.of(-7, -1, 1, 7)
@@ -168,7 +168,7 @@ final class SilenceChangeDetector {
      * Returns a silence if the gap between the given records and {@code to} is significant compared with their earlier
      * gaps.
      */
-    private Optional<SignalChange> evaluateGap(
+    private Optional<SignalChange> silenceIfSignificant(
             SignalSeries series, SignalTimeline recordsBeforeGap, long to, boolean isOngoing) {
         long from = recordsBeforeGap.last() + 1;
         double lifetimeMillis = (double) (from - recordsBeforeGap.first());
@@ -183,7 +183,8 @@ final class SilenceChangeDetector {
         // For random arrivals, a gap of n ordinary gaps has a log-probability of about -n, so the limit scales with the
         // log-likelihood threshold.
         double thresholdMillis = Math.max(
-                SILENCE_MILLIS_MIN, ordinaryGapMillis * (isPeriodic ? GAP_FACTOR : 0.75 * baseline.evidenceMin()));
+                SILENCE_MILLIS_MIN,
+                ordinaryGapMillis * (isPeriodic ? GAP_FACTOR : 0.75 * baseline.significanceThreshold()));
         // Skip short-lived signals, which belong to a phase such as startup or a batch job.
         if (silenceMillis < thresholdMillis
                 || lifetimeMillis < Math.max(2 * SILENCE_MILLIS_MIN, (double) (from - baseline.startMillis) / 2)

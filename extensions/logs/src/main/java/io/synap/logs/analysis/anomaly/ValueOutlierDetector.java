@@ -28,7 +28,7 @@ final class ValueOutlierDetector {
     private static final String PLACEHOLDER = "<*>";
 
     /** A dummy value that is passed through the redactor to test whether a variable holds secrets. */
-    private static final String PROBE = "a1Probe9";
+    private static final String REDACTION_PROBE = "a1Probe9";
 
     private static final int COUNTERS_MAX = 60_000;
     private static final int VALUES_PER_RECORD_MAX = 16;
@@ -165,7 +165,7 @@ final class ValueOutlierDetector {
         return counter;
     }
 
-    List<AnomalyFinding> findings() {
+    List<AnomalyFinding> detectAnomalies() {
         long tests = variables.values().stream()
                 .filter(variable -> variable.all.count >= VALUES_MIN)
                 .count();
@@ -179,7 +179,7 @@ final class ValueOutlierDetector {
             } else if (variable.countersByValue != null) {
                 Map<String, ValueCounter> countersByValue = variable.countersByValue;
                 countersByValue.forEach(
-                        (text, counter) -> addIfRare(key, variable, countersByValue, text, counter, findings));
+                        (text, counter) -> reportIfRareValue(key, variable, countersByValue, text, counter, findings));
             }
         });
         return findings;
@@ -191,15 +191,17 @@ final class ValueOutlierDetector {
      *
      * @param byRank maps a zero-based descending rank to its value
      * @param count the number of values
-     * @param outliers the number of largest values excluded from the fit
+     * @param excludedTopCount the number of largest values excluded from the fit
      * @param logOdds the negative logarithm of the accepted false alarm probability
      */
-    static double upperFence(LongToDoubleFunction byRank, long count, long outliers, double logOdds) {
-        long innerRank = Math.min(10 * outliers, count / 2);
-        double largestNormalValue = byRank.applyAsDouble(outliers);
+    static double extrapolateOutlierThreshold(
+            LongToDoubleFunction byRank, long count, long excludedTopCount, double logOdds) {
+        long innerRank = Math.min(10 * excludedTopCount, count / 2);
+        double largestNormalValue = byRank.applyAsDouble(excludedTopCount);
         double slope = Math.log(largestNormalValue / byRank.applyAsDouble(innerRank))
-                / Math.log((double) innerRank / (double) outliers);
-        return largestNormalValue * Math.max(FACTOR_MIN, Math.exp(slope * (logOdds + Math.log((double) outliers))));
+                / Math.log((double) innerRank / (double) excludedTopCount);
+        return largestNormalValue
+                * Math.max(FACTOR_MIN, Math.exp(slope * (logOdds + Math.log((double) excludedTopCount))));
     }
 
     /**
@@ -221,13 +223,13 @@ final class ValueOutlierDetector {
             return descending.get(next).max;
         };
         // Fit the tail without the top 10% of the values, and then without only the top 1%.
-        for (long outliers : new long[] {count / 10, Math.max(3, count / 100)}) {
-            double threshold = upperFence(byRank, count, outliers, logOdds);
+        for (long excludedTopCount : new long[] {count / 10, Math.max(3, count / 100)}) {
+            double threshold = extrapolateOutlierThreshold(byRank, count, excludedTopCount, logOdds);
             List<ValueCounter> above =
                     descending.stream().filter(bucket -> bucket.max > threshold).toList();
             LogCountBucket examined =
                     above.stream().map(bucket -> bucket.examined).reduce(new LogCountBucket(), LogCountBucket::addAll);
-            if (isExceptional(
+            if (isRareOrSingleEpisode(
                     variable, above.stream().mapToLong(bucket -> bucket.count).sum(), examined)) {
                 ValueCounter top = above.stream()
                         .filter(bucket -> bucket.examined.count > 0)
@@ -256,7 +258,7 @@ final class ValueOutlierDetector {
     }
 
     /** Whether the values are rare or confined to one episode. Recurring values are normal, however extreme. */
-    private boolean isExceptional(Variable variable, long count, LogCountBucket examined) {
+    private boolean isRareOrSingleEpisode(Variable variable, long count, LogCountBucket examined) {
         // At least 90% of the occurrences must lie in the examined range, and close together.
         boolean isEpisode = examined.count * 10 >= count * 9
                 && (double) (examined.lastMillis - examined.firstMillis)
@@ -264,7 +266,7 @@ final class ValueOutlierDetector {
         return examined.count > 0 && (count <= options.sensitivity().rareCountMax || isEpisode);
     }
 
-    private void addIfRare(
+    private void reportIfRareValue(
             Key key,
             Variable variable,
             Map<String, ValueCounter> countersByValue,
@@ -279,9 +281,9 @@ final class ValueOutlierDetector {
                 .sum();
         if ((double) counter.count <= threshold
                 && rareRecords <= threshold
-                && isExceptional(variable, counter.count, counter.examined)
-                && !isNearOthers(countersByValue.keySet(), text)
-                && !key.isSecret(PROBE)) {
+                && isRareOrSingleEpisode(variable, counter.count, counter.examined)
+                && !isNaturallyVaryingNumber(countersByValue.keySet(), text)
+                && !key.isSecret(REDACTION_PROBE)) {
             findings.add(key.pattern()
                     .finding(
                             Kind.VALUE,
@@ -304,11 +306,11 @@ final class ValueOutlierDetector {
      * Whether the value is a measurement or is close to another value. Such numbers vary naturally, unlike a code such
      * as 503.
      */
-    private static boolean isNearOthers(Set<String> countersByValue, String text) {
+    private static boolean isNaturallyVaryingNumber(Set<String> distinctValues, String text) {
         NumericVariableValue number = NumericVariableValue.of(text);
         return number != null
                 && (!number.unit().isEmpty()
-                        || countersByValue.stream()
+                        || distinctValues.stream()
                                 .map(NumericVariableValue::of)
                                 .anyMatch(other -> other != null
                                         && !other.equals(number)

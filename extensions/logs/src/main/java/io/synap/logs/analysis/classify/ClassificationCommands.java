@@ -54,7 +54,7 @@ public final class ClassificationCommands {
 
     private static final int MESSAGE_CHARS_MAX = 64 * 1024;
 
-    private static final ListQuerySchema<ClassificationCorrection> CORRECTIONS = ListQuerySchema.of(
+    private static final ListQuerySchema<ClassificationCorrection> CORRECTION_LIST_SCHEMA = ListQuerySchema.of(
                     "pattern_id", ClassificationCorrection::patternId)
             .text("template", ClassificationCorrection::template)
             .text(
@@ -78,7 +78,9 @@ public final class ClassificationCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(ClassificationDescriptors.GET_RULES, request -> rulesReply(storedRules(request)));
+        handlers.add(
+                ClassificationDescriptors.GET_RULES,
+                request -> parseRulesIntoReply(readBuiltInOrProjectRules(request)));
         handlers.add(
                 ClassificationDescriptors.SET_RULES,
                 request -> setRules(
@@ -90,14 +92,14 @@ public final class ClassificationCommands {
                 request -> new ExtensionReply.Bytes(
                         200,
                         Map.of("Content-Type", "application/yaml"),
-                        StandardCharsets.UTF_8.encode(storedRules(request))));
+                        StandardCharsets.UTF_8.encode(readBuiltInOrProjectRules(request))));
         handlers.add(ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, readRulesFile(request)));
         handlers.add(ClassificationDescriptors.CLASSIFY, this::classify);
-        handlers.add(ClassificationDescriptors.CORRECT_PATTERN, this::correct);
-        handlers.add(ClassificationDescriptors.UNDO_CORRECTION, this::undo);
+        handlers.add(ClassificationDescriptors.CORRECT_PATTERN, this::correctPattern);
+        handlers.add(ClassificationDescriptors.UNDO_CORRECTION, this::undoCorrection);
         handlers.add(
                 ClassificationDescriptors.LIST_CORRECTIONS,
-                request -> CORRECTIONS.query(
+                request -> CORRECTION_LIST_SCHEMA.query(
                         request, ruleStore(request).read().corrections().stream(), correction -> correction));
     }
 
@@ -105,14 +107,14 @@ public final class ClassificationCommands {
         return new ClassificationRuleStore(store, request.project());
     }
 
-    private String storedRules(ExtensionRequest request) {
+    private String readBuiltInOrProjectRules(ExtensionRequest request) {
         String projectRules = ruleStore(request).read().rules();
         return request.flag(BUILT_IN)
                 ? ClassificationRuleSet.BUILT_IN_TEXT
                 : projectRules.isEmpty() ? "rules: []\n" : projectRules;
     }
 
-    private static ExtensionReply rulesReply(String text) {
+    private static ExtensionReply parseRulesIntoReply(String text) {
         return ExtensionReply.of(SnakeCaseJson.object()
                 .<ObjectNode>set("rules", SnakeCaseJson.tree(ClassificationRuleParser.read(text)))
                 .put("text", text));
@@ -153,7 +155,7 @@ public final class ClassificationCommands {
     }
 
     private ExtensionReply setRules(ExtensionRequest request, String text) {
-        ExtensionReply reply = rulesReply(text);
+        ExtensionReply reply = parseRulesIntoReply(text);
         // Hold the metadata lock, so that the project cannot be removed while the stream that stores its rules is
         // created.
         return store.metadata().exclusively(() -> {
@@ -183,7 +185,7 @@ public final class ClassificationCommands {
         return ExtensionReply.of(json.put("template", template).put("level", level));
     }
 
-    private ExtensionReply correct(ExtensionRequest request) {
+    private ExtensionReply correctPattern(ExtensionRequest request) {
         LogErrorCategory category =
                 parseChoiceOrNull(request, CLASSIFICATION_CATEGORY, LogErrorCategory.CHOICES, LogErrorCategory::of);
         LogErrorSeverity severity = parseChoiceOrNull(
@@ -194,29 +196,29 @@ public final class ClassificationCommands {
         if (category == LogErrorCategory.NONE && severity != null) {
             throw ExtensionRequest.invalid("the category none has no severity");
         }
-        PatternWithExample pattern = pattern(request);
+        PatternWithExample pattern = loadRequestedPattern(request);
         String id = pattern.summary().id();
         ClassificationCorrection correction =
                 new ClassificationCorrection(id, pattern.summary().template(), category, severity, store.nowMillis());
-        ClassificationRuleStore.Content changed = store.metadata().exclusively(() -> {
+        ClassificationRuleStore.Content updatedContent = store.metadata().exclusively(() -> {
             ClassificationRuleStore ruleStore = ruleStore(request);
             List<ClassificationCorrection> corrections = ruleStore.read().corrections();
-            Set<String> replaced = correctedIds(corrections, pattern);
-            if (corrections.size() >= CORRECTIONS_MAX && replaced.isEmpty()) {
+            Set<String> replacedIds = correctedIds(corrections, pattern);
+            if (corrections.size() >= CORRECTIONS_MAX && replacedIds.isEmpty()) {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED,
                         "a project has at most " + CORRECTIONS_MAX + " corrections; replace some by a rule");
             }
             ruleStore.put(correction);
             // Remove corrections under the pattern's former ids, which would still influence similar patterns.
-            replaced.remove(id);
-            var _ = ruleStore.remove(replaced);
+            replacedIds.remove(id);
+            var _ = ruleStore.remove(replacedIds);
             return ruleStore.read();
         });
         // The full result needs read permission: its evidence quotes the logs, and the rest reveals which rules match
         // them.
         PatternClassification classification = request.caller().hasPermission(Permission.READ, request.project())
-                ? PatternClassifier.of(changed).classify(pattern)
+                ? PatternClassifier.of(updatedContent).classify(pattern)
                 : new PatternClassification(
                         category == null ? LogErrorCategory.NONE : category,
                         severity == null ? LogErrorSeverity.NONE : severity,
@@ -240,16 +242,16 @@ public final class ClassificationCommands {
                 : null;
     }
 
-    private PatternWithExample pattern(ExtensionRequest request) {
+    private PatternWithExample loadRequestedPattern(ExtensionRequest request) {
         return new StoredPatternReader(store.rooms(request.project()))
                 .getWithExample(StoredPatternReader.checkId(request.text(ID)));
     }
 
-    private ExtensionReply undo(ExtensionRequest request) {
+    private ExtensionReply undoCorrection(ExtensionRequest request) {
         List<ClassificationCorrection> corrections = ruleStore(request).read().corrections();
         Set<String> ids = new HashSet<>(Set.of(StoredPatternReader.checkId(request.text(ID))));
         try {
-            ids.addAll(correctedIds(corrections, pattern(request)));
+            ids.addAll(correctedIds(corrections, loadRequestedPattern(request)));
         } catch (SynapException e) {
             // The correction of an evicted pattern stays until it is removed here.
             if (e.code() != ErrorCode.PATTERN_NOT_FOUND

@@ -31,7 +31,7 @@ final class ClassificationRuleStore {
 
     /** @throws SynapException PROJECT_NOT_FOUND */
     ClassificationRuleStore(LogProjectStore store, String project) {
-        this.table = store.rooms(project).classes();
+        this.table = store.rooms(project).classifications();
     }
 
     Content read() {

@@ -25,18 +25,22 @@ public final class PatternClassifier {
      * A rule of at least this weight identifies a cause, so its match indicates a failure even at INFO or without a
      * level.
      */
-    private static final int CAUSE_WEIGHT = 7;
+    private static final int CAUSE_RULE_WEIGHT_MIN = 7;
 
     private static final double CORRECTION_WEIGHT = 100;
+
     /** The weight of a correction for a similar template, scaled by the square of the similarity. */
-    private static final double SIMILAR_WEIGHT = 36;
+    private static final double SIMILAR_CORRECTION_WEIGHT = 36;
+
     /** The minimum similarity for inheriting a corrected severity, which overrides the log level. */
-    private static final double SEVERITY_SIMILARITY = 0.5;
+    private static final double SEVERITY_SIMILARITY_MIN = 0.5;
+
     /**
      * The minimum similarity for deciding whether a pattern is an error at all. Templates may differ only in "opened"
      * and "failed".
      */
     private static final double CLOSE_SIMILARITY = 0.75;
+
     /** Added to the denominator, so that weak evidence yields low confidence. */
     private static final double CONFIDENCE_SMOOTHING = 2;
 
@@ -78,7 +82,7 @@ public final class PatternClassifier {
     }
 
     /** Returns the ids of the corrected patterns, which may include former ids. */
-    public List<String> correctedIds() {
+    public List<String> correctedPatternIds() {
         return corrections.ids();
     }
 
@@ -124,7 +128,7 @@ public final class PatternClassifier {
             isError |= reportsFailure;
         }
         return isError
-                ? decide(
+                ? chooseCategoryAndSeverity(
                         evidence,
                         entryLevel,
                         directCorrections.isEmpty()
@@ -141,7 +145,7 @@ public final class PatternClassifier {
     private static boolean reportsFailure(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
         boolean namesCause = rule.category() != null
-                && rule.weight() >= CAUSE_WEIGHT
+                && rule.weight() >= CAUSE_RULE_WEIGHT_MIN
                 && match.weightFactor() > LogEntryExcerpt.HEADER;
         return level == LogEntryLevel.UNKNOWN
                 ? namesCause || (rule.failure() && match.weightFactor() >= LogEntryExcerpt.TEMPLATE)
@@ -150,8 +154,8 @@ public final class PatternClassifier {
 
     private static Optional<Evidence> evidenceFromSimilarCorrection(ClassificationCorrectionIndex.Similar similar) {
         ClassificationCorrection correction = similar.correction();
-        LogErrorSeverity severity = similar.similarity() >= SEVERITY_SIMILARITY ? correction.severity() : null;
-        double weight = rounded(SIMILAR_WEIGHT * similar.similarity() * similar.similarity());
+        LogErrorSeverity severity = similar.similarity() >= SEVERITY_SIMILARITY_MIN ? correction.severity() : null;
+        double weight = roundToHundredths(SIMILAR_CORRECTION_WEIGHT * similar.similarity() * similar.similarity());
         return correction.category() == null && severity == null
                 ? Optional.empty()
                 : Optional.of(new Evidence(
@@ -173,21 +177,21 @@ public final class PatternClassifier {
                 rule.category(),
                 isOverruled ? null : rule.severity(),
                 TextTruncation.truncate(match.words(), MATCHED_CHARS_MAX),
-                rounded(weight));
+                roundToHundredths(weight));
     }
 
     /**
      * Picks the category and severity, and lists supporting evidence first. Confidence falls with the runner-up's
      * score.
      *
-     * @param corrected the category that a user has set, or null
+     * @param correctedCategory the category that a user has set, or null
      */
-    private static PatternClassification decide(
-            List<Evidence> evidence, LogEntryLevel level, @Nullable LogErrorCategory corrected) {
+    private static PatternClassification chooseCategoryAndSeverity(
+            List<Evidence> evidence, LogEntryLevel level, @Nullable LogErrorCategory correctedCategory) {
         evidence.sort(Comparator.comparingDouble(Evidence::weight).reversed());
-        Map<LogErrorCategory, Double> scores = scores(evidence);
-        LogErrorCategory category = corrected != null
-                ? corrected
+        Map<LogErrorCategory, Double> scores = scoreCategories(evidence);
+        LogErrorCategory category = correctedCategory != null
+                ? correctedCategory
                 : scores.entrySet().stream()
                         .max(Map.Entry.comparingByValue())
                         .map(Map.Entry::getKey)
@@ -195,7 +199,9 @@ public final class PatternClassifier {
         double score = scores.getOrDefault(category, 0.0);
         scores.remove(category);
         double runnerUpScore = scores.values().stream().max(Double::compare).orElse(0.0);
-        double confidence = corrected != null ? 1 : rounded(score / (score + runnerUpScore + CONFIDENCE_SMOOTHING));
+        double confidence = correctedCategory != null
+                ? 1
+                : roundToHundredths(score / (score + runnerUpScore + CONFIDENCE_SMOOTHING));
 
         Map<Boolean, List<Evidence>> bySupport = evidence.stream()
                 .collect(Collectors.partitioningBy(item -> item.category() == null || item.category() == category));
@@ -221,7 +227,7 @@ public final class PatternClassifier {
      * Sums the evidence per category, halving the factor for each successive item, so that many weak matches cannot
      * outweigh a strong one.
      */
-    private static Map<LogErrorCategory, Double> scores(List<Evidence> strongestFirst) {
+    private static Map<LogErrorCategory, Double> scoreCategories(List<Evidence> strongestFirst) {
         Map<LogErrorCategory, Double> scores = new EnumMap<>(LogErrorCategory.class);
         for (Evidence item : strongestFirst.reversed()) {
             if (item.category() != null) {
@@ -240,7 +246,7 @@ public final class PatternClassifier {
         };
     }
 
-    private static double rounded(double value) {
+    private static double roundToHundredths(double value) {
         return Math.round(value * 100) / 100.0;
     }
 }

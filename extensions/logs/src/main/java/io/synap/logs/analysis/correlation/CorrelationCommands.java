@@ -53,10 +53,10 @@ public final class CorrelationCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(
                 LogFindingDescriptors.FIND_CORRELATIONS,
-                scanExecutor.handler((request, timeout) -> find(request, timeout, /* errors= */ false)));
+                scanExecutor.handler((request, timeout) -> find(request, timeout, /* requiresErrorSide= */ false)));
         handlers.add(
                 LogFindingDescriptors.FIND_ERROR_CORRELATIONS,
-                scanExecutor.handler((request, timeout) -> find(request, timeout, /* errors= */ true)));
+                scanExecutor.handler((request, timeout) -> find(request, timeout, /* requiresErrorSide= */ true)));
         handlers.add(LogFindingDescriptors.MULTI_LOG, scanExecutor.handler(this::multiLog));
     }
 
@@ -65,7 +65,7 @@ public final class CorrelationCommands {
      * whether a project exists.
      */
     private List<String> projects(ExtensionRequest request) {
-        List<String> additional = request.list(PROJECTS, PROJECTS_MAX);
+        List<String> additional = request.arrayOrCommaList(PROJECTS, PROJECTS_MAX);
         additional.forEach(
                 project -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", project)));
         return Stream.concat(Stream.of(request.project()), additional.stream())
@@ -120,8 +120,8 @@ public final class CorrelationCommands {
         Progress overallDeadline = Progress.within(timeout);
         // The scan gets three quarters of the timeout, and the comparison the rest.
         boolean hasReadAll =
-                scanProjects(request, timeout.multipliedBy(3).dividedBy(4), detector::switchProject, detector::add);
-        CorrelationDetector.Result result = detector.result(overallDeadline);
+                scanProjects(request, timeout.multipliedBy(3).dividedBy(4), detector::setPatternLookup, detector::add);
+        CorrelationDetector.Result result = detector.detectCorrelations(overallDeadline);
         return LogScanExecutor.toResponse(result, result.limitsReached(), hasReadAll, isIngestLagging);
     }
 

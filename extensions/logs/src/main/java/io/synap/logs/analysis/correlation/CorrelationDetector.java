@@ -78,10 +78,11 @@ public final class CorrelationDetector {
     private static final int TIMESTAMPS_MAX = 1_000_000;
     private static final int SUBJECTS_MAX = 20_000;
     private static final int COMPARED_MAX = 150;
+
     /**
      * The number of lags tested, each an eighth of the previous one. High-volume subjects correlate only at short lags.
      */
-    private static final int LAGS = 4;
+    private static final int LAG_COUNT = 4;
 
     private static final long LAG_MILLIS_MIN = 10;
 
@@ -121,7 +122,7 @@ public final class CorrelationDetector {
     private long records;
 
     /** The allocated slots of all timestamp buffers. */
-    private long totalCapacity;
+    private long allocatedTimestampSlots;
 
     private long startMillis = Long.MAX_VALUE;
     private long endMillis = Long.MIN_VALUE;
@@ -133,7 +134,7 @@ public final class CorrelationDetector {
     }
 
     /** Sets the pattern lookup for the records of the next project. */
-    void switchProject(PatternLookup patterns) {
+    void setPatternLookup(PatternLookup patterns) {
         patternLookup = patterns;
     }
 
@@ -144,7 +145,7 @@ public final class CorrelationDetector {
         records++;
         startMillis = Math.min(startMillis, record.timeMillis());
         endMillis = Math.max(endMillis, record.timeMillis());
-        SubjectState subject = subjectOf(record);
+        SubjectState subject = findOrCreateSubject(record);
         if (subject == null) {
             return;
         }
@@ -152,13 +153,13 @@ public final class CorrelationDetector {
         LogEntryLevel level = record.entry().level();
         subject.level = level.compareTo(subject.level) > 0 ? level : subject.level;
         subject.resolution.add(record.timeMillis());
-        totalCapacity += subject.timestamps.add(record.timeMillis());
-        while (totalCapacity > TIMESTAMPS_MAX) {
+        allocatedTimestampSlots += subject.timestamps.add(record.timeMillis());
+        while (allocatedTimestampSlots > TIMESTAMPS_MAX) {
             TimestampBuffer largest = subjects.values().stream()
                     .map(candidate -> candidate.timestamps)
                     .max(Comparator.comparingInt(TimestampBuffer::capacity))
                     .orElseThrow();
-            totalCapacity -= largest.capacity() / 2;
+            allocatedTimestampSlots -= largest.capacity() / 2;
             largest.halve();
             limitsReached.add("Of the busiest, only the latest records were compared.");
         }
@@ -167,7 +168,7 @@ public final class CorrelationDetector {
     /**
      * Returns the record's subject, creating it if necessary, or null if it is ignored, too rare or beyond the limit.
      */
-    private @Nullable SubjectState subjectOf(Found record) {
+    private @Nullable SubjectState findOrCreateSubject(Found record) {
         Key key = new Key(
                 record.project(),
                 switch (options.by()) {
@@ -192,12 +193,12 @@ public final class CorrelationDetector {
         subject.template =
                 AnomalyTextFormat.abridge(pattern == null ? record.stored().template() : pattern.template());
         subjects.put(key, subject);
-        totalCapacity += subject.timestamps.capacity();
+        allocatedTimestampSlots += subject.timestamps.capacity();
         return subject;
     }
 
     /** @param progress can stop the comparison early, which is reported in {@code limitsReached} */
-    public Result result(Progress progress) {
+    public Result detectCorrelations(Progress progress) {
         List<SubjectState> candidates = subjects.values().stream()
                 .filter(candidate -> candidate.records >= options.supportMin())
                 .sorted(Comparator.comparing(SubjectState::isError)
@@ -215,25 +216,25 @@ public final class CorrelationDetector {
                 startMillis,
                 endMillis,
                 options.supportMin(),
-                options.sensitivity().logOdds((double) LAGS * compared.size() * compared.size()) + EXTRA_LOG_ODDS);
-        Map<Set<Key>, CorrelationFinding> best = new HashMap<>();
+                options.sensitivity().logOdds((double) LAG_COUNT * compared.size() * compared.size()) + EXTRA_LOG_ODDS);
+        Map<Set<Key>, CorrelationFinding> bestFindingByPair = new HashMap<>();
         long lag = options.lagMillis();
-        for (int i = 0; i < LAGS && (i == 0 || lag >= LAG_MILLIS_MIN); i++, lag = Math.ceilDiv(lag, 8)) {
-            compare(compared, lag, tester, best, progress);
+        for (int i = 0; i < LAG_COUNT && (i == 0 || lag >= LAG_MILLIS_MIN); i++, lag = Math.ceilDiv(lag, 8)) {
+            testPairsAtLag(compared, lag, tester, bestFindingByPair, progress);
         }
-        List<CorrelationFinding> findings = best.values().stream()
+        List<CorrelationFinding> findings = bestFindingByPair.values().stream()
                 .sorted(Comparator.comparingDouble((CorrelationFinding candidate) -> -candidate.score())
                         .thenComparing(CorrelationFinding::toString))
                 .limit(options.limit())
                 .toList();
-        return new Result(findings, best.size(), records, compared.size(), List.copyOf(limitsReached));
+        return new Result(findings, bestFindingByPair.size(), records, compared.size(), List.copyOf(limitsReached));
     }
 
-    private void compare(
+    private void testPairsAtLag(
             List<SubjectState> candidates,
             long lagMillis,
             PairCorrelationTester tester,
-            Map<Set<Key>, CorrelationFinding> best,
+            Map<Set<Key>, CorrelationFinding> bestFindingByPair,
             Progress progress) {
         List<OccurrenceTimeline> timelines = candidates.stream()
                 .map(candidate -> new OccurrenceTimeline(candidate.timestamps, lagMillis))
@@ -257,7 +258,7 @@ public final class CorrelationDetector {
                                 resolutionMillis)
                         : null;
                 if (finding != null) {
-                    best.merge(
+                    bestFindingByPair.merge(
                             Set.of(first.key, second.key),
                             finding,
                             (before, next) -> next.score() > before.score() ? next : before);

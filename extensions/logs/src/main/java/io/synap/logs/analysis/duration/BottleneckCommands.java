@@ -1,6 +1,6 @@
 package io.synap.logs.analysis.duration;
 
-import static io.synap.logs.descriptor.LogFindingDescriptors.FINDING_LIMIT;
+import static io.synap.logs.descriptor.LogFindingDescriptors.BOTTLENECK_LIMIT;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
@@ -29,7 +29,7 @@ public final class BottleneckCommands {
     }
 
     private ObjectNode find(ExtensionRequest request, Duration timeout) {
-        int limit = (int) request.integer(FINDING_LIMIT, LIMIT_DEFAULT);
+        int limit = (int) request.integer(BOTTLENECK_LIMIT, LIMIT_DEFAULT);
         FilteredLogScan scan = new FilteredLogScan(store, request.project(), request.arguments());
         BottleneckDetector detector = new BottleneckDetector(scan.patterns());
         boolean isComplete = scan.forEachNewestFirst(detector::add, FilteredLogScan.Progress.within(timeout));

@@ -18,7 +18,7 @@ import java.util.Map;
  */
 public final class BottleneckDetector {
     /** The series limit. A series takes at most 20 KB. */
-    static final int SERIES_MAX = (int) LogFindingDescriptors.FINDING_LIMIT.max();
+    static final int SERIES_MAX = (int) LogFindingDescriptors.BOTTLENECK_LIMIT.max();
 
     private static final MathContext DIGITS = new MathContext(5);
     /** Substituted for a duration of 0, whose logarithm is undefined. */
@@ -69,7 +69,7 @@ public final class BottleneckDetector {
         if (record.entry().continuation()) {
             return;
         }
-        durations.of(record.entry()).forEach((name, millis) -> {
+        durations.extractMillisByName(record.entry()).forEach((name, millis) -> {
             Key key = new Key(record.patternId(), name);
             if (series.size() == SERIES_MAX && !series.containsKey(key)) {
                 omitted++;

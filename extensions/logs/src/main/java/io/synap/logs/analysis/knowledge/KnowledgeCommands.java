@@ -110,7 +110,8 @@ public final class KnowledgeCommands {
     }
 
     private ExtensionHandler writeHandler(Function<ExtensionRequest, JsonNode> change) {
-        return request -> ExtensionReply.of(knowledgeStore.change(request.project(), () -> change.apply(request)));
+        return request ->
+                ExtensionReply.of(knowledgeStore.withWriteLock(request.project(), () -> change.apply(request)));
     }
 
     /**
@@ -178,7 +179,7 @@ public final class KnowledgeCommands {
 
     private ExtensionReply suggest(ExtensionRequest request) {
         return ExtensionReply.of(
-                suggester.find(request.project(), request.text(PATTERN_ID, ""), request.text(TEXT, ""), (int)
+                suggester.findSuggestions(request.project(), request.text(PATTERN_ID, ""), request.text(TEXT, ""), (int)
                         request.integer(KNOWLEDGE_LIMIT, 5)));
     }
 }

@@ -25,7 +25,7 @@ import java.util.Optional;
 
 /**
  * Creates, updates, deletes and restores knowledge base entries, and records votes. Methods that write must run inside
- * {@link KnowledgeStore#change}, which holds the write lock. Immutable.
+ * {@link KnowledgeStore#withWriteLock}, which holds the write lock. Immutable.
  */
 final class KnowledgeEditor {
     private static final int VOTES_MAX = 1000;

@@ -41,13 +41,13 @@ final class KnowledgeStore {
     /** Serializes writers. Readers do not take it, so they wait for the disk only during a removal. */
     private final Object writeLock = new Object();
 
-    /** Keyed by {@code project/id}. {@link #published} is keyed by public id. */
+    /** Keyed by {@code project/id}. {@link #summariesByPublicId} is keyed by public id. */
     private final Map<String, KnowledgeEntrySummary> summaries = new HashMap<>();
 
-    private final Map<String, KnowledgeEntrySummary> published = new HashMap<>();
+    private final Map<String, KnowledgeEntrySummary> summariesByPublicId = new HashMap<>();
 
     /** The room's epoch at the last refresh. It changes when the room is recreated. */
-    private long epoch;
+    private long roomEpoch;
 
     private long nextOffset;
 
@@ -61,35 +61,35 @@ final class KnowledgeStore {
 
     /** Returns a project's entries, including soft-deleted ones. */
     List<KnowledgeEntrySummary> listByProject(String project) {
-        return select(entrySummary -> entrySummary.project.equals(project));
+        return refreshAndFilter(entrySummary -> entrySummary.project.equals(project));
     }
 
     /** Returns the project's entries and all public entries, excluding deleted entries and deleted projects. */
     List<KnowledgeEntrySummary> visibleTo(String project) {
         Map<String, Boolean> exists = new HashMap<>();
-        return select(entrySummary ->
+        return refreshAndFilter(entrySummary ->
                         !entrySummary.isDeleted && (entrySummary.isPublic || entrySummary.project.equals(project)))
                 .stream()
                 .filter(entrySummary -> exists.computeIfAbsent(entrySummary.project, store.metadata()::isPresent))
                 .toList();
     }
 
-    private synchronized List<KnowledgeEntrySummary> select(Predicate<KnowledgeEntrySummary> filter) {
-        refresh();
+    private synchronized List<KnowledgeEntrySummary> refreshAndFilter(Predicate<KnowledgeEntrySummary> filter) {
+        refreshIndex();
         return summaries.values().stream().filter(filter).toList();
     }
 
     /** Looks up an entry, even if it is soft-deleted. */
     synchronized Optional<KnowledgeEntrySummary> find(String project, String id) {
-        refresh();
+        refreshIndex();
         return Optional.ofNullable(summaries.get(project + "/" + id));
     }
 
     Optional<KnowledgeEntrySummary> findPublic(String publicId) {
         KnowledgeEntrySummary entrySummary;
         synchronized (this) {
-            refresh();
-            entrySummary = published.get(publicId);
+            refreshIndex();
+            entrySummary = summariesByPublicId.get(publicId);
         }
         return Optional.ofNullable(entrySummary)
                 .filter(candidate -> store.metadata().isPresent(candidate.project));
@@ -133,7 +133,7 @@ final class KnowledgeStore {
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
-    <T> T change(String project, Supplier<T> action) {
+    <T> T withWriteLock(String project, Supplier<T> action) {
         synchronized (writeLock) {
             // Check the project under the lock, so that removing it cannot leave orphaned entries.
             var _ = store.metadata().project(project);
@@ -142,7 +142,7 @@ final class KnowledgeStore {
     }
 
     /**
-     * Stores entries of one project within a {@link #change}, and returns when they are on disk.
+     * Stores entries of one project within a {@link #withWriteLock}, and returns when they are on disk.
      *
      * @throws SynapException LIMIT_REACHED, before it stores any
      */
@@ -162,19 +162,21 @@ final class KnowledgeStore {
     private synchronized void checkCapacityFor(List<KnowledgeEntry> entries) {
         List<KnowledgeEntrySummary> projectEntries =
                 listByProject(entries.getFirst().project());
-        long added = 0;
+        long addedEntries = 0;
         long addedBytes = 0;
         for (KnowledgeEntry entry : entries) {
             KnowledgeEntrySummary before = summaries.get(entry.project() + "/" + entry.id());
-            added += before == null ? 1 : 0;
+            addedEntries += before == null ? 1 : 0;
             if (before == null || before.version != entry.version()) {
-                int dropped = before != null && before.sizes.length == VERSIONS_MAX ? before.sizes[0] : 0;
-                addedBytes += SnakeCaseJson.write(entry).length - dropped;
+                int evictedVersionBytes = before != null && before.sizes.length == VERSIONS_MAX ? before.sizes[0] : 0;
+                addedBytes += SnakeCaseJson.write(entry).length - evictedVersionBytes;
             }
         }
         int entriesMax = store.settings().meaning().knowledgeEntriesMax();
         int projectEntriesMax = Math.ceilDiv(entriesMax, 2);
-        if (added > 0 && (summaries.size() + added > entriesMax || projectEntries.size() + added > projectEntriesMax)) {
+        if (addedEntries > 0
+                && (summaries.size() + addedEntries > entriesMax
+                        || projectEntries.size() + addedEntries > projectEntriesMax)) {
             throw limitReached("a server keeps at most " + entriesMax + " entries (logs.knowledge_entries_max), and "
                     + projectEntriesMax + " of one project");
         }
@@ -192,19 +194,20 @@ final class KnowledgeStore {
     }
 
     /**
-     * Removes an entry within a {@link #change}. The current version is removed last, so that an older one never
+     * Removes an entry within a {@link #withWriteLock}. The current version is removed last, so that an older one never
      * becomes current.
      */
     void remove(KnowledgeEntrySummary entrySummary) {
-        remove(entrySummary, table.durable());
+        removeAllVersions(entrySummary, table.durable());
     }
 
     /** Synchronized, because a reader that sees a partially removed entry would rescan the whole room. */
-    private synchronized void remove(KnowledgeEntrySummary entrySummary, CompactedTable currentVersionTable) {
+    private synchronized void removeAllVersions(
+            KnowledgeEntrySummary entrySummary, CompactedTable currentVersionTable) {
         for (long offset : entrySummary.offsets) {
             (offset == entrySummary.offset() ? currentVersionTable : table).removeIfPresent(offset);
         }
-        unindex(summaries.remove(entrySummary.project + "/" + entrySummary.id));
+        removeFromPublicIndexAndEventCount(summaries.remove(entrySummary.project + "/" + entrySummary.id));
     }
 
     /**
@@ -213,7 +216,7 @@ final class KnowledgeStore {
      */
     void removeAll(String project) {
         synchronized (writeLock) {
-            listByProject(project).forEach(entrySummary -> remove(entrySummary, table));
+            listByProject(project).forEach(entrySummary -> removeAllVersions(entrySummary, table));
         }
     }
 
@@ -222,20 +225,20 @@ final class KnowledgeStore {
      * unknown outcome. If every attempt races with a change, a stale summary can remain until the next call;
      * {@link #read} returns empty for it.
      */
-    private void refresh() {
+    private void refreshIndex() {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             RoomInfo room = table.infoIfExists().orElse(null);
             if (room == null) {
-                clear(0);
+                resetIndex(0);
                 return;
             }
-            if (room.epoch() == epoch && room.nextOffset() == nextOffset && room.length() == eventCount) {
+            if (room.epoch() == roomEpoch && room.nextOffset() == nextOffset && room.length() == eventCount) {
                 return;
             }
             Map<String, KnowledgeEntrySummary> before = Map.of();
-            if (room.epoch() != epoch || room.nextOffset() <= nextOffset) {
+            if (room.epoch() != roomEpoch || room.nextOffset() <= nextOffset) {
                 before = Map.copyOf(summaries);
-                clear(room.epoch());
+                resetIndex(room.epoch());
             }
             From from = nextOffset == 0 ? From.first() : From.offset(nextOffset);
             table.events(from).forEach(this::indexEvent);
@@ -244,10 +247,10 @@ final class KnowledgeStore {
         }
     }
 
-    private void clear(long nextEpoch) {
+    private void resetIndex(long nextEpoch) {
         summaries.clear();
-        published.clear();
-        epoch = nextEpoch;
+        summariesByPublicId.clear();
+        roomEpoch = nextEpoch;
         nextOffset = 0;
         eventCount = 0;
     }
@@ -271,17 +274,17 @@ final class KnowledgeStore {
         if (before != null) {
             copyCachedEmbeddings(before, entrySummary);
         }
-        unindex(summaries.put(key, entrySummary));
+        removeFromPublicIndexAndEventCount(summaries.put(key, entrySummary));
         if (entrySummary.isPublic && !entrySummary.isDeleted) {
-            published.put(entrySummary.publicId, entrySummary);
+            summariesByPublicId.put(entrySummary.publicId, entrySummary);
         }
         eventCount += offsets.length;
         nextOffset = event.offset() + 1;
     }
 
-    private void unindex(@Nullable KnowledgeEntrySummary entrySummary) {
+    private void removeFromPublicIndexAndEventCount(@Nullable KnowledgeEntrySummary entrySummary) {
         if (entrySummary != null) {
-            published.remove(entrySummary.publicId);
+            summariesByPublicId.remove(entrySummary.publicId);
             eventCount -= entrySummary.offsets.length;
         }
     }

@@ -35,7 +35,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
      */
     public record Reason(String kind, double score, String detail) {
         public Reason {
-            score = rounded(score);
+            score = roundToThousandths(score);
         }
     }
 
@@ -71,18 +71,18 @@ public final class KnowledgeSuggester implements AutoCloseable {
 
     private final LogProjectStore store;
     private final KnowledgeStore knowledgeStore;
-    private final Supplier<Encoder> encoders;
+    private final Supplier<Encoder> encoderSupplier;
     private final AtomicBoolean isBackfilling = new AtomicBoolean();
     private volatile boolean isClosed;
 
     /**
-     * @param encoders supplies the node's embedding encoder: a model if one is available, otherwise the built-in
+     * @param encoderSupplier supplies the node's embedding encoder: a model if one is available, otherwise the built-in
      *     lexical encoder
      */
-    public KnowledgeSuggester(LogProjectStore store, Supplier<Encoder> encoders) {
+    public KnowledgeSuggester(LogProjectStore store, Supplier<Encoder> encoderSupplier) {
         this.store = store;
         this.knowledgeStore = new KnowledgeStore(store);
-        this.encoders = encoders;
+        this.encoderSupplier = encoderSupplier;
     }
 
     KnowledgeStore knowledgeStore() {
@@ -99,7 +99,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
      *     and text are missing
      */
     public List<Suggestion> suggest(String project, @Nullable String patternId, @Nullable String text, int limit) {
-        return find(project, patternId == null ? "" : patternId, text == null ? "" : text, limit)
+        return findSuggestions(project, patternId == null ? "" : patternId, text == null ? "" : text, limit)
                 .suggestions();
     }
 
@@ -107,15 +107,16 @@ public final class KnowledgeSuggester implements AutoCloseable {
      * Like {@link #suggest}, but only among the project's own public entries, because other projects have not agreed to
      * sharing outside the server.
      */
-    public List<Suggestion> suggestPublic(String project, String patternId, String text, int limit) {
-        return find(project, patternId, text, limit, /* onlyPublic= */ true).suggestions();
+    public List<Suggestion> suggestOwnPublicEntries(String project, String patternId, String text, int limit) {
+        return findSuggestions(project, patternId, text, limit, /* onlyPublic= */ true)
+                .suggestions();
     }
 
-    Result find(String project, String patternId, String text, int limit) {
-        return find(project, patternId, text, limit, /* onlyPublic= */ false);
+    Result findSuggestions(String project, String patternId, String text, int limit) {
+        return findSuggestions(project, patternId, text, limit, /* onlyPublic= */ false);
     }
 
-    private Result find(String project, String patternId, String text, int limit, boolean onlyPublic) {
+    private Result findSuggestions(String project, String patternId, String text, int limit, boolean onlyPublic) {
         LogProjectRooms rooms = store.rooms(project);
         if (patternId.isEmpty() && text.isBlank()) {
             throw ExtensionRequest.invalid("a suggestion needs pattern_id or text");
@@ -127,19 +128,19 @@ public final class KnowledgeSuggester implements AutoCloseable {
             return new Result(List.of(), "", 0, 0);
         }
         KnowledgeMatcher matcher = newMatcher(rooms, patternId, text);
-        Encoder encoder = encoders.get();
+        Encoder encoder = encoderSupplier.get();
         boolean hasModel = !(encoder instanceof LexicalEmbeddingEncoder);
         summaries.stream()
                 .filter(entrySummary -> entrySummary.builtInVector == null)
                 .forEach(entrySummary -> entrySummary.builtInVector = embed(LEXICAL_ENCODER, entrySummary));
-        long missing = hasModel ? ensureEmbeddings(encoder, summaries) : 0;
+        long missingEmbeddingCount = hasModel ? embedOrScheduleBackfill(encoder, summaries) : 0;
         List<byte[]> lexicalVectors =
                 matcher.embeddingTexts().stream().map(LEXICAL_ENCODER::encode).toList();
         List<byte[]> modelVectors = hasModel
                 ? matcher.embeddingTexts().stream().map(encoder::encode).toList()
                 : List.of();
         ToDoubleFunction<KnowledgeEntrySummary> modelSimilarity =
-                entrySummary -> similarity(encoder, modelVectors, entrySummary.modelVector);
+                entrySummary -> bestNormalizedSimilarity(encoder, modelVectors, entrySummary.modelVector);
         // Select candidates by pattern id, lexical embedding and model embedding. Do so separately for own (true) and
         // foreign (false) entries, so that public entries cannot displace the project's own.
         List<Suggestion> suggestions = Stream.of(true, false)
@@ -155,13 +156,14 @@ public final class KnowledgeSuggester implements AutoCloseable {
                                         : 0),
                         topCandidates(
                                 group,
-                                entrySummary ->
-                                        similarity(LEXICAL_ENCODER, lexicalVectors, entrySummary.builtInVector)),
+                                entrySummary -> bestNormalizedSimilarity(
+                                        LEXICAL_ENCODER, lexicalVectors, entrySummary.builtInVector)),
                         topCandidates(group, modelSimilarity)))
                 .flatMap(List::stream)
                 .distinct()
                 .flatMap(entrySummary ->
-                        scoreEntry(project, matcher, entrySummary, modelSimilarity.applyAsDouble(entrySummary))
+                        toSuggestionIfMatching(
+                                project, matcher, entrySummary, modelSimilarity.applyAsDouble(entrySummary))
                                 .stream())
                 .sorted(Comparator.comparingDouble(Suggestion::score)
                         .thenComparing(Suggestion::own)
@@ -169,7 +171,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
                         .thenComparing(Suggestion::id))
                 .limit(limit)
                 .toList();
-        return new Result(suggestions, encoder.name(), summaries.size(), missing);
+        return new Result(suggestions, encoder.name(), summaries.size(), missingEmbeddingCount);
     }
 
     /**
@@ -198,7 +200,8 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     /** Returns the best similarity to any query vector, rescaled from 0 (unrelated) to 1. */
-    private static double similarity(Encoder encoder, List<byte[]> queryVectors, byte @Nullable [] vector) {
+    private static double bestNormalizedSimilarity(
+            Encoder encoder, List<byte[]> queryVectors, byte @Nullable [] vector) {
         double best = encoder.similarityMin();
         for (int i = 0; vector != null && i < queryVectors.size(); i++) {
             best = Math.max(best, encoder.similarity(queryVectors.get(i), vector));
@@ -220,7 +223,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
                 .toList();
     }
 
-    private Optional<Suggestion> scoreEntry(
+    private Optional<Suggestion> toSuggestionIfMatching(
             String project, KnowledgeMatcher matcher, KnowledgeEntrySummary entrySummary, double similarity) {
         return knowledgeStore.read(entrySummary).flatMap(entry -> {
             KnowledgeContent content = entry.content();
@@ -240,7 +243,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
             return Optional.of(new Suggestion(
                     own ? entry.id() : entry.publicId(),
                     own,
-                    rounded(relevance + feedback),
+                    roundToThousandths(relevance + feedback),
                     List.copyOf(reasons),
                     content.title(),
                     content.cause(),
@@ -250,7 +253,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
         });
     }
 
-    private static double rounded(double value) {
+    private static double roundToThousandths(double value) {
         return Math.round(value * 1000) / 1000.0;
     }
 
@@ -262,17 +265,17 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     /** Computes missing embeddings within the time budget, and returns how many are left for the background thread. */
-    private long ensureEmbeddings(Encoder model, List<KnowledgeEntrySummary> summaries) {
+    private long embedOrScheduleBackfill(Encoder model, List<KnowledgeEntrySummary> summaries) {
         if (!isBackfilling.get()) {
             embedMissing(model, summaries, EMBEDDING_TIME_BUDGET.toNanos());
         }
-        long missing = summaries.stream()
+        long missingEmbeddingCount = summaries.stream()
                 .filter(entrySummary -> entrySummary.modelVector == null)
                 .count();
-        if (missing > 0 && isBackfilling.compareAndSet(false, true)) {
+        if (missingEmbeddingCount > 0 && isBackfilling.compareAndSet(false, true)) {
             Thread.ofPlatform().daemon().name("synap-logs-knowledge").start(() -> backfill(model, summaries));
         }
-        return missing;
+        return missingEmbeddingCount;
     }
 
     private void embedMissing(Encoder model, List<KnowledgeEntrySummary> summaries, long nanosMax) {

@@ -56,7 +56,7 @@ public final class LogPatternCommands {
             .time(
                     "last_seen_ms",
                     pattern -> Objects.requireNonNullElse(pattern.summary().lastSeenMs(), 0L))
-            .ranked(
+            .orderedEnum(
                     "severity",
                     PatternSummary.LEVELS,
                     pattern -> pattern.summary().severity())
@@ -64,15 +64,15 @@ public final class LogPatternCommands {
             .flag("merged", pattern -> pattern.summary().merged())
             .integer("split_variable", pattern -> pattern.summary().splitVariable())
             .text("split_from", pattern -> pattern.summary().splitFrom())
-            .ranked(
+            .orderedEnum(
                     "category",
                     LogErrorCategory.TEXTS,
                     pattern -> pattern.withoutEvidence().category().text())
-            .ranked(
+            .orderedEnum(
                     "class_severity",
                     LogErrorSeverity.TEXTS,
                     pattern -> pattern.withoutEvidence().severity().text())
-            .share("confidence", pattern -> pattern.withoutEvidence().confidence())
+            .ratio("confidence", pattern -> pattern.withoutEvidence().confidence())
             .searching("template", "name")
             .orderedBy("count", /* descending= */ true);
 
@@ -161,7 +161,7 @@ public final class LogPatternCommands {
 
     private ExtensionReply update(ExtensionRequest request) {
         // A name that is null is removed, as in a JSON merge patch.
-        String name = request.arguments().has(NAME.name()) ? request.name(NAME, NAME_CHARS_MAX) : null;
+        String name = request.arguments().has(NAME.name()) ? request.displayName(NAME, NAME_CHARS_MAX) : null;
         if (name == null && !request.has(IGNORED)) {
             throw ExtensionRequest.invalid("name or ignored is missing");
         }
@@ -194,7 +194,7 @@ public final class LogPatternCommands {
 
     private ExtensionReply edit(ExtensionRequest request, PatternEdit edit) {
         LogProjectRooms rooms = rooms(request);
-        boolean applied = rooms.sendControlMessage(MiningControlMessage.EDIT, edit.toJson(), APPLY_TIMEOUT);
+        boolean applied = rooms.sendControlMessageAndWait(MiningControlMessage.EDIT, edit.toJson(), APPLY_TIMEOUT);
         // This also rejects an unknown id when no worker is running.
         ObjectNode details = details(rooms, edit.ids().getFirst());
         if (!request.caller().hasPermission(Permission.READ, rooms.project())) {
@@ -213,7 +213,7 @@ public final class LogPatternCommands {
      */
     private ExtensionReply remine(ExtensionRequest request) {
         LogProjectRooms rooms = rooms(request);
-        boolean applied = rooms.sendControlMessage(MiningControlMessage.REMINE, new byte[0], APPLY_TIMEOUT)
+        boolean applied = rooms.sendControlMessageAndWait(MiningControlMessage.REMINE, new byte[0], APPLY_TIMEOUT)
                 && rooms.awaitCheckpoint(checkpoint -> checkpoint.remineOffset() < 0, APPLY_TIMEOUT)
                                 .remineOffset()
                         < 0;

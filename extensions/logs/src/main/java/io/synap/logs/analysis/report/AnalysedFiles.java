@@ -62,13 +62,13 @@ final class AnalysedFiles {
                 reasons.add("the upload has failed: " + file.error() + " (" + file.name() + ")");
             }
         }
-        fileWarnings.stream().limit(NAMED_FILES_MAX).forEach(report::warn);
+        fileWarnings.stream().limit(NAMED_FILES_MAX).forEach(report::addWarning);
         if (fileWarnings.size() > NAMED_FILES_MAX) {
-            report.warn("The list of files has further warnings.");
+            report.addWarning("The list of files has further warnings.");
         }
         String partial = reasons.stream().limit(NAMED_FILES_MAX).collect(Collectors.joining("; "))
                 + (reasons.size() > NAMED_FILES_MAX ? "; further files are incomplete" : "");
-        return report.result(
+        return report.runDetectorsAndBuild(
                 missingLines == 0 ? 1 : report.lines() / (double) (report.lines() + missingLines),
                 reasons.isEmpty() ? null : partial);
     }

@@ -25,7 +25,7 @@ record AnalysisMetadata(
 
     static final ListQuerySchema<AnalysisMetadata> FIELDS = ListQuerySchema.of("id", AnalysisMetadata::id)
             .text("name", AnalysisMetadata::name)
-            .ranked("status", List.of(QUEUED, RUNNING, COMPLETED, FAILED, CANCELLED), AnalysisMetadata::status)
+            .orderedEnum("status", List.of(QUEUED, RUNNING, COMPLETED, FAILED, CANCELLED), AnalysisMetadata::status)
             .text("kind", row -> row.scope().kind())
             .text("file", row -> row.scope().file())
             .text("room", row -> row.scope().room())

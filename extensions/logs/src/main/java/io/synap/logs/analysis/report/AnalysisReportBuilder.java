@@ -46,20 +46,20 @@ final class AnalysisReportBuilder {
     private final Map<String, List<String>> correctedIds;
 
     private final List<String> warnings = new ArrayList<>();
-    private final Map<LogRecordCounter.Variant, PatternClassification> classified = new HashMap<>();
+    private final Map<LogRecordCounter.Variant, PatternClassification> classificationCache = new HashMap<>();
     private final LogRecordCounter counter = new LogRecordCounter();
-    private final BottleneckDetector bottlenecks;
-    private final AnomalyDetector anomalies;
-    private final CorrelationDetector correlations;
+    private final BottleneckDetector bottleneckDetector;
+    private final AnomalyDetector anomalyDetector;
+    private final CorrelationDetector correlationDetector;
 
     AnalysisReportBuilder(LogProjectStore store, String project, PatternLookup patternLookup) {
         this.patternLookup = patternLookup;
         classifier = PatternClassifier.of(store, project);
-        correctedIds = classifier.correctedIds().stream().collect(Collectors.groupingBy(patternLookup::idOf));
-        bottlenecks = new BottleneckDetector(patternLookup);
-        correlations = new CorrelationDetector(patternLookup, CorrelationDetector.Options.ERRORS);
+        correctedIds = classifier.correctedPatternIds().stream().collect(Collectors.groupingBy(patternLookup::idOf));
+        bottleneckDetector = new BottleneckDetector(patternLookup);
+        correlationDetector = new CorrelationDetector(patternLookup, CorrelationDetector.Options.ERRORS);
         ZoneId zone = ZoneId.of(store.metadata().project(project).timeZone());
-        anomalies = new AnomalyDetector(
+        anomalyDetector = new AnomalyDetector(
                 patternLookup,
                 AnomalyDetector.Options.of(AnomalySensitivity.MEDIUM, zone),
                 classifier,
@@ -68,15 +68,15 @@ final class AnalysisReportBuilder {
 
     void add(Found record) {
         counter.add(record);
-        bottlenecks.add(record);
+        bottleneckDetector.add(record);
         // Clear the pattern of records beyond the pattern limit, to bound heap usage.
         Found counted = counter.canTrack(record.patternId()) ? record : record.withPattern("");
-        anomalies.add(counted);
-        correlations.add(counted);
+        anomalyDetector.add(counted);
+        correlationDetector.add(counted);
     }
 
     /** Adds a warning about the input to the summary. */
-    void warn(String warning) {
+    void addWarning(String warning) {
         warnings.add(warning);
     }
 
@@ -88,29 +88,31 @@ final class AnalysisReportBuilder {
      * Runs the detectors and builds the report.
      *
      * @param completion the fraction of the input that was read
-     * @param partial why not all records were added; null if they were
+     * @param partialReason why not all records were added; null if they were
      */
-    LogAnalysisAttempt.Result result(double completion, @Nullable String partial) {
+    LogAnalysisAttempt.Result runDetectorsAndBuild(double completion, @Nullable String partialReason) {
         List<LogRecordCounter.PatternCounts> patterns = counter.patterns(patternLookup);
-        BottleneckDetector.Result durations = bottlenecks.result(Integer.MAX_VALUE);
-        AnomalyDetector.Result anomalyResult = anomalies.result(Progress.within(DETECTION_TIMEOUT));
-        CorrelationDetector.Result correlationResult = correlations.result(Progress.within(DETECTION_TIMEOUT));
-        List<String> limits = new ArrayList<>(omissions(durations));
+        BottleneckDetector.Result bottleneckResult = bottleneckDetector.result(Integer.MAX_VALUE);
+        AnomalyDetector.Result anomalyResult = anomalyDetector.analyze(Progress.within(DETECTION_TIMEOUT));
+        CorrelationDetector.Result correlationResult =
+                correlationDetector.detectCorrelations(Progress.within(DETECTION_TIMEOUT));
+        List<String> limits = new ArrayList<>(warningsAndOmissions(bottleneckResult));
         limits.addAll(anomalyResult.limitsReached());
         limits.addAll(correlationResult.limitsReached());
-        Map<String, Long> classes = new TreeMap<>();
+        Map<String, Long> errorCountsByCategory = new TreeMap<>();
         double confidenceSum = 0;
         for (LogRecordCounter.PatternCounts pattern : patterns) {
             for (LogRecordCounter.Variant variant : pattern.variants.values()) {
                 PatternClassification classification = classify(pattern, variant);
                 if (classification.reportsError()) {
-                    classes.merge(classification.category().text(), variant.count, Long::sum);
+                    errorCountsByCategory.merge(classification.category().text(), variant.count, Long::sum);
                     confidenceSum += classification.confidence() * (double) variant.count;
                 }
             }
         }
-        double classifiedRecords =
-                classes.values().stream().mapToLong(count -> count).sum();
+        double classifiedRecords = errorCountsByCategory.values().stream()
+                .mapToLong(count -> count)
+                .sum();
         boolean isEmpty = counter.total.count == 0;
         AnalysisReport.Summary summary = new AnalysisReport.Summary(
                 counter.total.count,
@@ -122,23 +124,25 @@ final class AnalysisReportBuilder {
                 isEmpty ? null : counter.total.firstMillis,
                 isEmpty ? null : counter.total.lastMillis,
                 counter.levels(),
-                classes,
-                partial,
+                errorCountsByCategory,
+                partialReason,
                 limits);
         AnalysisReport report = new AnalysisReport(
                 summary,
                 AnalysisReport.Quality.of(
-                        counter.accuracy(), completion, classes.isEmpty() ? null : confidenceSum / classifiedRecords),
+                        counter.accuracy(),
+                        completion,
+                        errorCountsByCategory.isEmpty() ? null : confidenceSum / classifiedRecords),
                 topPatterns(patterns),
                 anomalyResult.findings().stream().limit(TOP_FINDINGS).toList(),
-                anomalies.exceptions(TOP_FINDINGS),
+                anomalyDetector.mostFrequentExceptions(TOP_FINDINGS),
                 correlationResult.correlations().stream().limit(TOP_FINDINGS).toList(),
-                durations.bottlenecks().stream().limit(TOP_FINDINGS).toList(),
+                bottleneckResult.bottlenecks().stream().limit(TOP_FINDINGS).toList(),
                 counter.timeline());
-        return new LogAnalysisAttempt.Result(report, comparisonInput(summary, patterns, durations));
+        return new LogAnalysisAttempt.Result(report, comparisonInput(summary, patterns, bottleneckResult));
     }
 
-    private PatternClassification classify(LogRecordCounter.PatternCounts pattern) {
+    private PatternClassification classifyDominantVariant(LogRecordCounter.PatternCounts pattern) {
         return classify(pattern, pattern.dominantVariant());
     }
 
@@ -150,22 +154,22 @@ final class AnalysisReportBuilder {
     }
 
     private PatternClassification classify(LogRecordCounter.PatternCounts pattern, LogRecordCounter.Variant variant) {
-        return classified.computeIfAbsent(variant, _ -> {
+        return classificationCache.computeIfAbsent(variant, _ -> {
             List<String> ids = new ArrayList<>(List.of(pattern.id));
             ids.addAll(correctedIds.getOrDefault(pattern.id, List.of()));
             return classifier.classify(ids, pattern.template, variant.level.text(), variant.example);
         });
     }
 
-    private List<String> omissions(BottleneckDetector.Result durations) {
+    private List<String> warningsAndOmissions(BottleneckDetector.Result bottleneckResult) {
         List<String> omissions = new ArrayList<>(warnings);
         if (counter.uncounted > 0) {
             omissions.add(counter.uncounted + " records have none of the first " + LogRecordCounter.PATTERNS_MAX
                     + " patterns, and no anomalies or correlations of theirs were looked for.");
         }
-        if (durations.omittedDurations() > 0) {
-            omissions.add(durations.omittedDurations() + " durations belong to none of the first " + durations.series()
-                    + " series.");
+        if (bottleneckResult.omittedDurations() > 0) {
+            omissions.add(bottleneckResult.omittedDurations() + " durations belong to none of the first "
+                    + bottleneckResult.series() + " series.");
         }
         return omissions;
     }
@@ -179,11 +183,11 @@ final class AnalysisReportBuilder {
                         .orElse(false))
                 .toList();
         List<LogRecordCounter.PatternCounts> errors = visible.stream()
-                .filter(pattern -> classify(pattern).reportsError())
+                .filter(pattern -> classifyDominantVariant(pattern).reportsError())
                 .sorted(Comparator.comparingLong(pattern -> -countErrorRecords(pattern)))
                 .toList();
-        Stream<LogRecordCounter.PatternCounts> critical =
-                errors.stream().filter(pattern -> classify(pattern).severity() == LogErrorSeverity.CRITICAL);
+        Stream<LogRecordCounter.PatternCounts> critical = errors.stream()
+                .filter(pattern -> classifyDominantVariant(pattern).severity() == LogErrorSeverity.CRITICAL);
         return Stream.of(visible.stream(), errors.stream(), critical)
                 .flatMap(pattern -> pattern.limit(TOP_PATTERNS))
                 .distinct()
@@ -195,10 +199,10 @@ final class AnalysisReportBuilder {
                         pattern.firstMillis,
                         pattern.lastMillis,
                         TextTruncation.truncate(pattern.dominantVariant().example, LogRecordCounter.TEXT_CHARS_MAX),
-                        classify(pattern).category(),
-                        classify(pattern).severity(),
-                        classify(pattern).confidence(),
-                        classify(pattern).evidence(),
+                        classifyDominantVariant(pattern).category(),
+                        classifyDominantVariant(pattern).severity(),
+                        classifyDominantVariant(pattern).confidence(),
+                        classifyDominantVariant(pattern).evidence(),
                         countErrorRecords(pattern)))
                 .toList();
     }
@@ -207,7 +211,7 @@ final class AnalysisReportBuilder {
     private AnalysisComparisonInput comparisonInput(
             AnalysisReport.Summary summary,
             List<LogRecordCounter.PatternCounts> patterns,
-            BottleneckDetector.Result durations) {
+            BottleneckDetector.Result bottleneckResult) {
         long largestOmittedCount = patterns.size() > AnalysisComparisonInput.PATTERNS_MAX
                 ? patterns.get(AnalysisComparisonInput.PATTERNS_MAX).count
                 : 0;
@@ -220,11 +224,11 @@ final class AnalysisReportBuilder {
                                 item.id,
                                 item.template,
                                 item.count,
-                                classify(item).category().text()))
+                                classifyDominantVariant(item).category().text()))
                         .toList(),
                 Math.max(largestOmittedCount, counter.uncounted),
                 summary.classes(),
-                durations.bottlenecks().stream()
+                bottleneckResult.bottlenecks().stream()
                         .map(item -> new AnalysisComparisonInput.Timing(
                                 item.patternId(), item.name(), item.count(), item.p50Ms(), item.p95Ms(), item.p99Ms()))
                         .toList());

@@ -47,13 +47,13 @@ public record CompletedAnalysis(
      */
     public static Optional<CompletedAnalysis> latest(LogProjectStore store, String project) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
-        return analysisStore.completed().findFirst().map(metadata -> of(analysisStore, metadata));
+        return analysisStore.scanCompleted().findFirst().map(metadata -> of(analysisStore, metadata));
     }
 
     /** Loads the comparison data, which has up to 2,000 of the most frequent patterns. */
     public AnalysisComparisonInput comparisonInput(LogProjectStore store) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
-        return analysisStore.comparisonInput(
+        return analysisStore.readComparisonInput(
                 analysisStore.get(AnalysisId.parse(id)).outcome());
     }
 
@@ -69,6 +69,6 @@ public record CompletedAnalysis(
                 scope.filters(),
                 analysis.createdMs(),
                 analysis.state().endedMs(),
-                analysisStore.report(analysis.outcome(), AnalysisReport.class));
+                analysisStore.readReport(analysis.outcome(), AnalysisReport.class));
     }
 }

@@ -78,7 +78,7 @@ final class LogAnalysisAttempt {
     }
 
     private long processedLines() {
-        return rooms.sources()
+        return rooms.readSourceProgress()
                 .getOrDefault(scope.file(), LogSourceProgress.none(scope.file()))
                 .lines();
     }
@@ -130,10 +130,11 @@ final class LogAnalysisAttempt {
         }
         if (!hasReadAll) {
             String reason = "the reading has stopped after " + SCAN_TIMEOUT.toMinutes() + " minutes";
-            return Optional.of(reportBuilder.result(shareRead * shareAvailable, reason));
+            return Optional.of(reportBuilder.runDetectorsAndBuild(shareRead * shareAvailable, reason));
         }
         if (hasPendingInput) {
-            return Optional.of(reportBuilder.result(shareAvailable, "not all lines have arrived or were processed"));
+            return Optional.of(
+                    reportBuilder.runDetectorsAndBuild(shareAvailable, "not all lines have arrived or were processed"));
         }
         return Optional.of(files.result(reportBuilder));
     }

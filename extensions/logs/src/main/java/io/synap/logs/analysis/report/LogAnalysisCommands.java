@@ -63,8 +63,9 @@ public final class LogAnalysisCommands {
         handlers.add(LogAnalysisDescriptors.START_ANALYSIS, this::submit);
         handlers.add(LogAnalysisDescriptors.LIST_ANALYSES, this::list);
         handlers.add(
-                LogAnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(jsonWithResult(find(id(request)))));
-        handlers.add(LogAnalysisDescriptors.DELETE_ANALYSIS, this::delete);
+                LogAnalysisDescriptors.GET_ANALYSIS,
+                request -> ExtensionReply.of(jsonWithResult(requireAnalysis(parseAnalysisId(request)))));
+        handlers.add(LogAnalysisDescriptors.DELETE_ANALYSIS, this::cancelOrDelete);
         handlers.add(LogAnalysisDescriptors.COMPARE_ANALYSES, this::compare);
         handlers.add(LogAnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
     }
@@ -88,12 +89,12 @@ public final class LogAnalysisCommands {
      *
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
      */
-    public Optional<AnalysisStatusEvent> endOf(AnalysisId id) {
-        AnalysisMetadata analysis = find(id);
+    public Optional<AnalysisStatusEvent> readFinalStatus(AnalysisId id) {
+        AnalysisMetadata analysis = requireAnalysis(id);
         return analysis.hasEnded() ? Optional.of(AnalysisStatusEvent.end(id, Optional.of(analysis))) : Optional.empty();
     }
 
-    private LogAnalysisRunner runner() {
+    private LogAnalysisRunner requireRunner() {
         LogAnalysisRunner activeRunner = runner;
         if (activeRunner == null) {
             throw new SynapException(ErrorCode.OVERLOADED, "this server does not run analyses at present; retry");
@@ -101,27 +102,27 @@ public final class LogAnalysisCommands {
         return activeRunner;
     }
 
-    private static AnalysisId id(ExtensionRequest request) {
+    private static AnalysisId parseAnalysisId(ExtensionRequest request) {
         return AnalysisId.parse(request.text(ID), request.project());
     }
 
-    private AnalysisMetadata find(AnalysisId id) {
+    private AnalysisMetadata requireAnalysis(AnalysisId id) {
         return LogAnalysisStore.of(store, id.project()).get(id);
     }
 
-    private ObjectNode row(AnalysisMetadata analysis) {
+    private ObjectNode jsonWithProgress(AnalysisMetadata analysis) {
         LogAnalysisRunner activeRunner = runner;
-        return analysis.json(activeRunner == null ? 0 : activeRunner.percent(analysis.id()));
+        return analysis.json(activeRunner == null ? 0 : activeRunner.progressPercent(analysis.id()));
     }
 
     private ObjectNode jsonWithResult(AnalysisMetadata analysis) {
         AnalysisMetadata.Outcome outcome = analysis.state().outcome();
         return outcome == null
-                ? row(analysis)
-                : row(analysis)
+                ? jsonWithProgress(analysis)
+                : jsonWithProgress(analysis)
                         .set(
                                 "result",
-                                new LogAnalysisStore(store, analysis.project()).report(outcome, ObjectNode.class));
+                                new LogAnalysisStore(store, analysis.project()).readReport(outcome, ObjectNode.class));
     }
 
     /**
@@ -132,14 +133,14 @@ public final class LogAnalysisCommands {
         // Require read permission, because the reply can contain the result.
         request.caller().require(Permission.READ, request.project());
         LogProjectRooms rooms = store.rooms(request.project());
-        String name = request.name(NAME, NAME_CHARS_MAX);
+        String name = request.displayName(NAME, NAME_CHARS_MAX);
         boolean waits = request.flag(LogAnalysisDescriptors.WAIT);
         LogAnalysisScope scope = LogAnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
         // The analysis waits until ingestion has processed the input up to this offset. With an empty backlog, use the
         // checkpoint's offset, because no later checkpoint would be written.
-        long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
-        String fingerprint = scope.fingerprint(store, rooms, inputEnd);
+        long inputEndOffset = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
+        String fingerprint = scope.fingerprint(store, rooms, inputEndOffset);
         LogAnalysisStore analysisStore = new LogAnalysisStore(store, rooms.project());
         Optional<AnalysisMetadata> cached =
                 request.flag(REFRESH) ? Optional.empty() : analysisStore.findByFingerprint(fingerprint);
@@ -150,8 +151,15 @@ public final class LogAnalysisCommands {
             return ExtensionReply.of(200, jsonWithResult(cached.get()).put("cached", true));
         }
         AnalysisMetadata analysis = new AnalysisMetadata(
-                analysisStore.newId().text(), name, scope, inputEnd, store.nowMillis(), AnalysisMetadata.State.NEW, 0);
-        RunningLogAnalysis job = runner().accept(analysis, request.caller().recipient());
+                analysisStore.prepareStorageAndCreateId().text(),
+                name,
+                scope,
+                inputEndOffset,
+                store.nowMillis(),
+                AnalysisMetadata.State.NEW,
+                0);
+        RunningLogAnalysis job =
+                requireRunner().persistAndEnqueue(analysis, request.caller().recipient());
         if (waits && waitPermits.tryAcquire()) {
             try {
                 job.await(RESULT_TIMEOUT);
@@ -171,10 +179,11 @@ public final class LogAnalysisCommands {
         boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
         JsonNode page = null;
         if (isFirstPage && !request.flag(COUNT) && usage.count() > RECENT_EVENTS_MAX) {
-            page = latestPage(request, analysisStore);
+            page = tryFirstPageFromRecentEvents(request, analysisStore);
         }
-        page = page == null ? page(request, analysisStore.scanFrom(0)) : page;
+        page = page == null ? queryPage(request, analysisStore.scanFrom(0)) : page;
         AnalysisRetention limits = store.settings().analyses();
+        // The "kept" object reports the number and size of the project's stored analyses, and their limits.
         page.withObjectProperty("metadata")
                 .putObject("kept")
                 .put("count", usage.count())
@@ -188,9 +197,9 @@ public final class LogAnalysisCommands {
      * Builds the first page from recent events only. Returns null unless they fill it with analyses submitted within
      * that range.
      */
-    private @Nullable JsonNode latestPage(ExtensionRequest request, LogAnalysisStore analysisStore) {
+    private @Nullable JsonNode tryFirstPageFromRecentEvents(ExtensionRequest request, LogAnalysisStore analysisStore) {
         long from = Math.max(0, analysisStore.endOffset() - RECENT_EVENTS_MAX);
-        JsonNode page = page(request, analysisStore.scanFrom(from));
+        JsonNode page = queryPage(request, analysisStore.scanFrom(from));
         if (!page.path("metadata").hasNonNull("cursor")
                 || page.path("data")
                         .valueStream()
@@ -202,27 +211,29 @@ public final class LogAnalysisCommands {
         return page;
     }
 
-    private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
+    private JsonNode queryPage(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
         boolean deleted = request.flag(DELETED);
         Stream<AnalysisMetadata> rows = analyses.filter(analysis -> (analysis.deletedMs() != 0) == deleted);
-        return AnalysisMetadata.FIELDS.query(request, rows, this::row).json();
+        return AnalysisMetadata.FIELDS
+                .query(request, rows, this::jsonWithProgress)
+                .json();
     }
 
     /**
      * Cancels an unfinished analysis, or soft-deletes a finished one. With {@code hard}, also removes it permanently.
      */
-    private ExtensionReply delete(ExtensionRequest request) {
+    private ExtensionReply cancelOrDelete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
         boolean cancelsOnly = request.flag(CANCEL_ONLY);
         if (hard && cancelsOnly) {
             throw ExtensionRequest.invalid("hard and cancel_only exclude each other");
         }
-        AnalysisId id = id(request);
+        AnalysisId id = parseAnalysisId(request);
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, id.project());
-        LogAnalysisRunner activeRunner = runner();
+        LogAnalysisRunner activeRunner = requireRunner();
         long now = store.nowMillis();
         AnalysisMetadata after = analysisStore
-                .change(id, before -> {
+                .updateAtomically(id, before -> {
                     if (before.deletedMs() != 0 && !hard) {
                         throw AnalysisId.notFound(id.text());
                     }
@@ -231,10 +242,11 @@ public final class LogAnalysisCommands {
                             : before.ended(AnalysisMetadata.CANCELLED, "it was cancelled", null, now);
                 })
                 .orElseThrow(() -> AnalysisId.notFound(id.text()));
-        activeRunner.onEnded(id, Optional.of(after));
+        activeRunner.finishJob(id, Optional.of(after));
         if (hard) {
             analysisStore.remove(id);
         }
+        // "deleted" is true after a soft or hard deletion, and "removed" only after a hard one.
         return ExtensionReply.of(SnakeCaseJson.object()
                 .put("id", id.text())
                 .put("status", after.status())
@@ -243,24 +255,24 @@ public final class LogAnalysisCommands {
     }
 
     private ExtensionReply compare(ExtensionRequest request) {
-        AnalysisMetadata later = find(id(request));
+        AnalysisMetadata later = requireAnalysis(parseAnalysisId(request));
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, request.project());
-        AnalysisComparisonInput after = analysisStore.comparisonInput(later.outcome());
+        AnalysisComparisonInput after = analysisStore.readComparisonInput(later.outcome());
         AnalysisMetadata earlier = request.has(EARLIER)
-                ? find(AnalysisId.parse(request.text(EARLIER), request.project()))
+                ? requireAnalysis(AnalysisId.parse(request.text(EARLIER), request.project()))
                 : analysisStore
                         .findPrevious(later)
                         .orElseThrow(() -> new SynapException(
                                 ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
         UnaryOperator<String> currentId = new StoredPatternReader(store.rooms(request.project())).currentIdResolver();
         return ExtensionReply.of(AnalysisComparison.of(
-                later.id(), after, earlier.id(), analysisStore.comparisonInput(earlier.outcome()), currentId));
+                later.id(), after, earlier.id(), analysisStore.readComparisonInput(earlier.outcome()), currentId));
     }
 
     private ExtensionReply metrics(ExtensionRequest request) {
         AnalysisId id = AnalysisId.parse(request.text(ID));
         request.caller().require(Permission.READ, id.project());
-        AnalysisMetadata analysis = find(id);
+        AnalysisMetadata analysis = requireAnalysis(id);
         ObjectNode details = jsonWithResult(analysis);
         JsonNode report = details.path("result");
         ObjectNode json = details.retain("id", "project", "status");

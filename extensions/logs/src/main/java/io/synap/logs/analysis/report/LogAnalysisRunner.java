@@ -36,7 +36,7 @@ final class LogAnalysisRunner implements AutoCloseable {
      * The compacted room with a recovery marker for each unfinished analysis. The key is its id, and the value is the
      * completion recipient.
      */
-    static final String QUEUE = ReservedNames.PREFIX + "analysis-queue";
+    static final String RECOVERY_MARKER_ROOM = ReservedNames.PREFIX + "analysis-queue";
 
     private static final Logger LOG = LoggerFactory.getLogger(LogAnalysisRunner.class);
     private static final int PROJECT_JOBS_MAX = 100;
@@ -65,8 +65,8 @@ final class LogAnalysisRunner implements AutoCloseable {
         this.scanExecutor = scanExecutor;
         this.notifier = notifier;
         this.store = store;
-        recoveryMarkers = new CompactedTable(store.client(), QUEUE);
-        mainExecutor.execute(this::recover);
+        recoveryMarkers = new CompactedTable(store.client(), RECOVERY_MARKER_ROOM);
+        mainExecutor.execute(this::requeueUnfinishedJobs);
     }
 
     private static ScheduledThreadPoolExecutor newExecutor(String name) {
@@ -77,7 +77,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         return executor;
     }
 
-    private void recover() {
+    private void requeueUnfinishedJobs() {
         try {
             recoveryMarkers.scan().forEach(marker -> {
                 CompletionNotifier.Recipient recipient = marker.data()
@@ -93,7 +93,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         } catch (RuntimeException e) {
             if (!mainExecutor.isShutdown()) {
                 LOG.warn("the analysis queue cannot be read; the next attempt is in a second: {}", e.toString());
-                var _ = mainExecutor.schedule(this::recover, RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = mainExecutor.schedule(this::requeueUnfinishedJobs, RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }
@@ -103,16 +103,16 @@ final class LogAnalysisRunner implements AutoCloseable {
      *
      * @throws SynapException TOO_MANY_REQUESTS
      */
-    RunningLogAnalysis accept(AnalysisMetadata analysis, CompletionNotifier.Recipient recipient) {
+    RunningLogAnalysis persistAndEnqueue(AnalysisMetadata analysis, CompletionNotifier.Recipient recipient) {
         // The marker offset is -1 until the recovery marker is written.
         RunningLogAnalysis job = new RunningLogAnalysis(AnalysisId.parse(analysis.id()), recipient, store.client(), -1);
         recoveryMarkers.create();
         new RoomHandle(store.client(), AnalysisStatusEvent.ROOM).getOrCreate(AnalysisStatusEvent.ROOM_SETTINGS);
-        reserve(job);
+        registerWithinJobLimits(job);
         try {
             job.writeMarker();
             job.publishProgress(AnalysisMetadata.QUEUED, 0);
-            new LogAnalysisStore(store, job.id().project()).put(analysis);
+            new LogAnalysisStore(store, job.id().project()).putDurably(analysis);
         } finally {
             // Enqueue even after a failure, because the write may have succeeded. The job checks that when it runs.
             enqueue(job);
@@ -120,7 +120,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         return job;
     }
 
-    private synchronized void reserve(RunningLogAnalysis job) {
+    private synchronized void registerWithinJobLimits(RunningLogAnalysis job) {
         String project = job.id().project();
         long projectJobs = jobs.values().stream()
                 .filter(other -> other.id().project().equals(project))
@@ -134,7 +134,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         jobs.put(job.id().text(), job);
     }
 
-    int percent(String id) {
+    int progressPercent(String id) {
         RunningLogAnalysis job = jobs.get(id);
         return job == null ? 0 : job.percent();
     }
@@ -144,7 +144,7 @@ final class LogAnalysisRunner implements AutoCloseable {
     }
 
     /** Publishes an already stored terminal status and stops the calculation. */
-    void onEnded(AnalysisId id, Optional<AnalysisMetadata> analysis) {
+    void finishJob(AnalysisId id, Optional<AnalysisMetadata> analysis) {
         RunningLogAnalysis job = jobs.get(id.text());
         if (job != null) {
             job.end(analysis, notifier);
@@ -168,7 +168,7 @@ final class LogAnalysisRunner implements AutoCloseable {
     }
 
     /** Returns the project's next job. If there is none, removes its queue and returns null. */
-    private synchronized @Nullable RunningLogAnalysis pollNext(String project) {
+    private synchronized @Nullable RunningLogAnalysis pollJobOrRemoveQueue(String project) {
         RunningLogAnalysis job =
                 Objects.requireNonNull(projectQueues.get(project)).poll();
         if (job == null) {
@@ -178,18 +178,18 @@ final class LogAnalysisRunner implements AutoCloseable {
     }
 
     private void runNext(String project) {
-        RunningLogAnalysis job = pollNext(project);
+        RunningLogAnalysis job = pollJobOrRemoveQueue(project);
         if (job != null) {
             if (job.isLarge()) {
-                largeExecutor.execute(() -> runJob(job));
+                largeExecutor.execute(() -> runJobAndScheduleNext(job));
             } else {
-                runJob(job);
+                runJobAndScheduleNext(job);
             }
         }
     }
 
     /** Tries the job once, requeues it if it has not ended, and schedules the project's next job. */
-    private void runJob(RunningLogAnalysis job) {
+    private void runJobAndScheduleNext(RunningLogAnalysis job) {
         String project = job.id().project();
         long pauseMillis = RETRY_DELAY_MILLIS;
         try {
@@ -221,12 +221,12 @@ final class LogAnalysisRunner implements AutoCloseable {
             if (mainExecutor.isShutdown()) {
                 return;
             }
-            String reason = failureMessage(job, e);
-            analysis = analysisStore.change(
+            String reason = describeAndLogIfUnexpected(job, e);
+            analysis = analysisStore.updateAtomically(
                     job.id(), current -> current.ended(AnalysisMetadata.FAILED, reason, null, now()));
         }
         if (analysis.map(AnalysisMetadata::hasEnded).orElse(true)) {
-            onEnded(job.id(), analysis);
+            finishJob(job.id(), analysis);
         }
     }
 
@@ -247,14 +247,15 @@ final class LogAnalysisRunner implements AutoCloseable {
             job.markLarge();
             return Optional.of(analysis);
         }
-        var _ = analysisStore.change(job.id(), current -> current.hasEnded() ? current : current.started(now()));
+        var _ = analysisStore.updateAtomically(
+                job.id(), current -> current.hasEnded() ? current : current.started(now()));
         job.publishProgress(AnalysisMetadata.RUNNING, 0);
         String fingerprint = analysisAttempt.fingerprint();
         Optional<LogAnalysisAttempt.Result> result = job.isLarge()
                 ? scanExecutor.runWithinHeapLimit(
-                        job.id().project(), HEAP_WAIT, () -> analysisAttempt.run(progress(job)))
-                : analysisAttempt.run(progress(job));
-        return analysisStore.change(
+                        job.id().project(), HEAP_WAIT, () -> analysisAttempt.run(newProgressReporter(job)))
+                : analysisAttempt.run(newProgressReporter(job));
+        return analysisStore.updateAtomically(
                 job.id(),
                 current -> current.hasEnded() || result.isEmpty()
                         ? current
@@ -265,7 +266,7 @@ final class LogAnalysisRunner implements AutoCloseable {
                                 now()));
     }
 
-    private FilteredLogScan.Progress progress(RunningLogAnalysis job) {
+    private FilteredLogScan.Progress newProgressReporter(RunningLogAnalysis job) {
         long[] lastProgressNanos = {System.nanoTime()};
         return share -> {
             int percent = Math.min(99, (int) (share * 100));
@@ -277,7 +278,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         };
     }
 
-    private static String failureMessage(RunningLogAnalysis job, Throwable failure) {
+    private static String describeAndLogIfUnexpected(RunningLogAnalysis job, Throwable failure) {
         if (failure instanceof SynapException || failure instanceof SynapClientException) {
             return String.valueOf(failure.getMessage());
         }

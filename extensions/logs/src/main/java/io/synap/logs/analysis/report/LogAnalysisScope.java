@@ -49,8 +49,8 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
         if (SnakeCaseJson.write(scope).length > BYTES_MAX) {
             throw ExtensionRequest.invalid("the filters of an analysis have at most " + BYTES_MAX + " bytes");
         }
-        var _ = LogRecordQuery.filter(filters);
-        request.checkRange();
+        var _ = LogRecordQuery.compileRecordFilter(filters);
+        request.checkTimeRange();
         if (request.has(FILE) && (request.has(ROOM) || request.has(SOURCE))) {
             throw ExtensionRequest.invalid("an analysis of a file has no room and no source");
         }
@@ -62,7 +62,7 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
                 throw ExtensionRequest.invalid(
                         "room must name a room that does not start with " + ReservedNames.PREFIX);
             }
-            request.caller().requireRoom(scope.room());
+            request.caller().requireRoomRead(scope.room());
         }
         return scope;
     }
@@ -90,7 +90,7 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
                 this,
                 DETECTOR_VERSION,
                 store.metadata().project(rooms.project()).timeZone()));
-        rooms.classes().infoIfExists().map(LogAnalysisScope::version).ifPresent(parts::add);
+        rooms.classifications().infoIfExists().map(LogAnalysisScope::version).ifPresent(parts::add);
         if (!room.isEmpty()) {
             parts.add(List.of(version(inputRoom), ProjectLogFormats.of(store.metadata(), rooms.project())));
         } else if (file.isEmpty()) {

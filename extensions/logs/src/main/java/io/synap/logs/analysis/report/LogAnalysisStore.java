@@ -37,10 +37,10 @@ import java.util.zip.InflaterInputStream;
  * Thread-safe.
  */
 final class LogAnalysisStore {
-    private static final String EXACT_KIND = "exact_kind";
+    private static final String EXACT_KIND_FIELD = "exact_kind";
 
     /** The number of recent analyses searched for a cached result. */
-    private static final int RECENT_MAX = 1000;
+    private static final int CACHE_LOOKUP_EVENTS_MAX = 1000;
 
     /** Most searches end within the first page. */
     private static final int FIRST_PAGE_EVENTS = 8;
@@ -64,7 +64,7 @@ final class LogAnalysisStore {
         this.project = project;
         LogProjectRooms rooms = new LogProjectRooms(store.client(), project);
         analyses = rooms.analyses();
-        results = rooms.results();
+        results = rooms.analysisResults();
     }
 
     /** @throws SynapException PROJECT_NOT_FOUND */
@@ -82,7 +82,7 @@ final class LogAnalysisStore {
     }
 
     /** @throws SynapException LIMIT_REACHED */
-    AnalysisId newId() {
+    AnalysisId prepareStorageAndCreateId() {
         AnalysisRetention limits = store.settings().analyses();
         Usage usage = usage();
         if (usage.count() >= limits.countMax() || usage.bytes() >= limits.bytesMax()) {
@@ -101,12 +101,12 @@ final class LogAnalysisStore {
     }
 
     /** Stores the metadata, and blocks until it and all earlier log analysis events are durable. */
-    void put(AnalysisMetadata analysis) {
+    void putDurably(AnalysisMetadata analysis) {
         analyses.durable().put(analysis.id(), analysis);
     }
 
     Optional<AnalysisMetadata> find(AnalysisId id) {
-        return findEvent(id).map(LogAnalysisStore::read);
+        return findEvent(id).map(LogAnalysisStore::decodeMetadata);
     }
 
     private Optional<RoomEvent<byte[]>> findEvent(AnalysisId id) {
@@ -115,7 +115,7 @@ final class LogAnalysisStore {
             if (from >= end) {
                 return Optional.empty();
             }
-            Optional<RoomEvent<byte[]>> matchingEvent = events(From.offset(from), /* backwards= */ false)
+            Optional<RoomEvent<byte[]>> matchingEvent = scanEvents(From.offset(from), /* backwards= */ false)
                     .filter(event -> event.key().orElse("").equals(id.text()))
                     .findFirst();
             if (matchingEvent.isPresent()) {
@@ -128,14 +128,14 @@ final class LogAnalysisStore {
 
     /** Streams the events, most recently updated first. A concurrently updated analysis may be missed. */
     private Stream<RoomEvent<byte[]>> latestEvents() {
-        return events(From.last(), /* backwards= */ true);
+        return scanEvents(From.last(), /* backwards= */ true);
     }
 
     /**
      * Streams the analyses from an offset. A concurrently updated analysis can appear twice; the later version wins.
      */
     Stream<AnalysisMetadata> scanFrom(long offset) {
-        return events(From.offset(offset), /* backwards= */ false).map(LogAnalysisStore::read);
+        return scanEvents(From.offset(offset), /* backwards= */ false).map(LogAnalysisStore::decodeMetadata);
     }
 
     long endOffset() {
@@ -143,9 +143,9 @@ final class LogAnalysisStore {
     }
 
     /** Streams the completed, non-deleted analyses, most recently ended first. */
-    Stream<AnalysisMetadata> completed() {
+    Stream<AnalysisMetadata> scanCompleted() {
         return latestEvents()
-                .map(LogAnalysisStore::read)
+                .map(LogAnalysisStore::decodeMetadata)
                 .filter(analysis ->
                         analysis.deletedMs() == 0 && analysis.state().outcome() != null);
     }
@@ -158,7 +158,7 @@ final class LogAnalysisStore {
     /** The last analysis that was accepted before this one and is completed, of the same kind and the same room. */
     Optional<AnalysisMetadata> findPrevious(AnalysisMetadata later) {
         long offset = AnalysisId.parse(later.id()).offset();
-        return completed()
+        return scanCompleted()
                 .filter(analysis -> AnalysisId.parse(analysis.id()).offset() < offset
                         && analysis.scope().kind().equals(later.scope().kind())
                         && analysis.scope().room().equals(later.scope().room()))
@@ -168,31 +168,31 @@ final class LogAnalysisStore {
     /** A completed analysis of the same records. */
     Optional<AnalysisMetadata> findByFingerprint(String fingerprint) {
         return latestEvents()
-                .limit(RECENT_MAX)
+                .limit(CACHE_LOOKUP_EVENTS_MAX)
                 // Searching the text is much faster than parsing it.
                 .filter(event -> new String(event.value(), StandardCharsets.ISO_8859_1).contains(fingerprint))
-                .map(LogAnalysisStore::read)
+                .map(LogAnalysisStore::decodeMetadata)
                 .filter(analysis -> analysis.deletedMs() == 0
                         && analysis.state().outcome() != null
                         && analysis.state().outcome().fingerprint().equals(fingerprint))
                 .findFirst();
     }
 
-    private Stream<RoomEvent<byte[]>> events(From from, boolean backwards) {
+    private Stream<RoomEvent<byte[]>> scanEvents(From from, boolean backwards) {
         return analyses.scan(new ReadOptions(from, FIRST_PAGE_EVENTS, Duration.ZERO, backwards), PAGE_EVENTS);
     }
 
-    private static AnalysisMetadata read(RoomEvent<byte[]> event) {
+    private static AnalysisMetadata decodeMetadata(RoomEvent<byte[]> event) {
         return SnakeCaseJson.read(event.value(), AnalysisMetadata.class);
     }
 
     /** Returns the analysis after the change; empty if it does not exist. */
-    Optional<AnalysisMetadata> change(AnalysisId id, UnaryOperator<AnalysisMetadata> change) {
-        synchronized (lock(id)) {
+    Optional<AnalysisMetadata> updateAtomically(AnalysisId id, UnaryOperator<AnalysisMetadata> change) {
+        synchronized (lockStripeFor(id)) {
             return find(id).map(before -> {
                 AnalysisMetadata after = change.apply(before);
                 if (!after.equals(before)) {
-                    put(after);
+                    putDurably(after);
                 }
                 return after;
             });
@@ -201,9 +201,9 @@ final class LogAnalysisStore {
 
     /** Removes an ended analysis. Its results are removed first, so that a retry can finish a partial removal. */
     void remove(AnalysisId id) {
-        synchronized (lock(id)) {
+        synchronized (lockStripeFor(id)) {
             findEvent(id).ifPresent(event -> {
-                AnalysisMetadata.Outcome outcome = read(event).state().outcome();
+                AnalysisMetadata.Outcome outcome = decodeMetadata(event).state().outcome();
                 if (outcome != null) {
                     results.removeIfPresent(outcome.offset());
                     results.removeIfPresent(outcome.offset() + 1);
@@ -213,16 +213,17 @@ final class LogAnalysisStore {
         }
     }
 
-    private static Object lock(AnalysisId id) {
+    private static Object lockStripeFor(AnalysisId id) {
         return LOCKS.get(Math.floorMod(id.text().hashCode(), LOCKS.size()));
     }
 
-    /** Stores the result within a {@link #change}, replacing any result of an interrupted attempt. */
+    /** Stores the result within a {@link #updateAtomically}, replacing any result of an interrupted attempt. */
     AnalysisMetadata.Outcome putResult(String id, String fingerprint, LogAnalysisAttempt.Result result) {
         byte[] report = compress(storedForm(result.report()));
         byte[] comparisonInput = compress(result.comparisonInput());
         long offset = results.publishAll(List.of(
                         NewEvent.of(report).key(id),
+                        // The key suffix "/inventory" marks the event that holds the comparison input.
                         NewEvent.of(comparisonInput).key(id + "/inventory")))
                 .getFirst()
                 .offset();
@@ -248,24 +249,24 @@ final class LogAnalysisStore {
             if (kind != kind.general()) {
                 json.withObject("/anomalies/" + i)
                         .put("kind", kind.general().text())
-                        .put(EXACT_KIND, kind.text());
+                        .put(EXACT_KIND_FIELD, kind.text());
             }
         }
         return json;
     }
 
-    <T> T report(AnalysisMetadata.Outcome outcome, Class<T> type) {
+    <T> T readReport(AnalysisMetadata.Outcome outcome, Class<T> type) {
         ObjectNode json = readCompressed(outcome.offset(), ObjectNode.class);
         for (JsonNode node : json.path("anomalies")) {
-            if (node instanceof ObjectNode finding && finding.has(EXACT_KIND)) {
-                finding.set("kind", finding.remove(EXACT_KIND));
+            if (node instanceof ObjectNode finding && finding.has(EXACT_KIND_FIELD)) {
+                finding.set("kind", finding.remove(EXACT_KIND_FIELD));
             }
         }
         json.putIfAbsent("exceptions", json.arrayNode());
         return SnakeCaseJson.MAPPER.convertValue(json, type);
     }
 
-    AnalysisComparisonInput comparisonInput(AnalysisMetadata.Outcome outcome) {
+    AnalysisComparisonInput readComparisonInput(AnalysisMetadata.Outcome outcome) {
         return readCompressed(outcome.offset() + 1, AnalysisComparisonInput.class);
     }
 

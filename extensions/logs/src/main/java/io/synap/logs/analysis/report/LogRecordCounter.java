@@ -129,7 +129,7 @@ final class LogRecordCounter {
     }
 
     private Variant variant(PatternCounts pattern, ParsedLogEntry entry) {
-        LoggedException exception = LoggedException.of(entry);
+        LoggedException exception = LoggedException.extractOrNull(entry);
         String key = entry.level().text();
         if (exception != null) {
             String exact = key + " " + exception.type() + " " + exception.messageSignature();

@@ -47,7 +47,7 @@ final class RoomPatternMiner {
         this.rooms = rooms;
         this.zone = zone;
         room = rooms.room(scope.room()).info();
-        filter = LogRecordQuery.filter(scope.filters());
+        filter = LogRecordQuery.compileRecordFilter(scope.filters());
     }
 
     /** Runs the mining pass. Call before {@link #forEach}. */

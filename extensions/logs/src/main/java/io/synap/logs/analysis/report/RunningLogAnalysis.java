@@ -32,7 +32,7 @@ final class RunningLogAnalysis {
     RunningLogAnalysis(AnalysisId id, CompletionNotifier.Recipient recipient, SynapClient client, long markerOffset) {
         this.id = id;
         this.recipient = recipient;
-        this.queue = new CompactedTable(client, LogAnalysisRunner.QUEUE);
+        this.queue = new CompactedTable(client, LogAnalysisRunner.RECOVERY_MARKER_ROOM);
         this.statusEvents = new CompactedTable(client, AnalysisStatusEvent.ROOM);
         this.markerOffset = markerOffset;
     }

@@ -17,25 +17,25 @@ public final class DurationExtractor {
     public static final double MILLIS_MAX = 30 * 86_400_000.0;
 
     private static final int PER_ENTRY_MAX = 8;
-    private static final int CHARS_MAX = 4096;
+    private static final int SCANNED_CHARS_MAX = 4096;
     private static final int WORD_CHARS_MAX = 64;
-    private static final int NAMES_MAX = 4096;
+    private static final int CACHED_NAMES_MAX = 4096;
 
     /** Maps each unit name to its length in milliseconds. */
-    private static final Map<String, Double> UNITS = units();
+    private static final Map<String, Double> MILLIS_BY_UNIT = units();
 
     /** Matches nginx timing variables, which are in seconds. */
     private static final Pattern NGINX_TIMING =
             Pattern.compile("u?rt|request_time|upstream_(response|connect|header)_time");
 
-    private static final Pattern WORD_START = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|[-.]");
+    private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|[-.]");
 
     /** Matches the names of settings and ages, which are not elapsed times. */
     private static final Pattern NOT_ELAPSED_TIME = Pattern.compile(
             "timeout|interval|threshold|(^|_)(ttl|age|limit|max|per|every|uptime|retention)(_|$)|expir");
 
     /** @param unitMillis the unit implied by the field name in milliseconds, or 0 if there is none */
-    private record Name(boolean isElapsedTime, double unitMillis) {}
+    private record ParsedFieldName(boolean isElapsedTime, double unitMillis) {}
 
     /**
      * A parsed number.
@@ -44,9 +44,9 @@ public final class DurationExtractor {
      * @param millis the duration, or NaN if the number has no unit
      * @param end the index after the value
      */
-    private record Value(double number, double millis, int end) {}
+    private record ParsedNumber(double number, double millis, int end) {}
 
-    private final Map<String, Name> parsedNameCache = new HashMap<>();
+    private final Map<String, ParsedFieldName> parsedNameCache = new HashMap<>();
 
     private static Map<String, Double> units() {
         Map<String, Double> units = new HashMap<>();
@@ -65,7 +65,7 @@ public final class DurationExtractor {
      * Returns the durations in milliseconds by attribute or key name. Unnamed ones are keyed {@code message},
      * {@code message 2} and so on.
      */
-    public Map<String, Double> of(ParsedLogEntry entry) {
+    public Map<String, Double> extractMillisByName(ParsedLogEntry entry) {
         Map<String, Double> durations = new LinkedHashMap<>();
         extractFromMessage(entry.message(), durations);
         entry.fields().forEach((key, text) -> {
@@ -73,7 +73,7 @@ public final class DurationExtractor {
                     && isDigit(text, 0)
                     && text.length() <= WORD_CHARS_MAX
                     && key.length() <= WORD_CHARS_MAX) {
-                Value value = parseValue(text, 0);
+                ParsedNumber value = parseValue(text, 0);
                 if (value != null && value.end() == text.length()) {
                     addIfElapsedTime(key, parseName(key), value, durations);
                 }
@@ -84,8 +84,8 @@ public final class DurationExtractor {
 
     private void extractFromMessage(String text, Map<String, Double> durations) {
         int unnamed = 0;
-        for (int index = 0; index < Math.min(text.length(), CHARS_MAX); index++) {
-            Value value = isDigit(text, index) && startsValue(text, index) ? parseValue(text, index) : null;
+        for (int index = 0; index < Math.min(text.length(), SCANNED_CHARS_MAX); index++) {
+            ParsedNumber value = isDigit(text, index) && canStartValue(text, index) ? parseValue(text, index) : null;
             if (value == null) {
                 continue;
             }
@@ -98,7 +98,8 @@ public final class DurationExtractor {
             if (isKeyValuePair || !Double.isNaN(value.millis())) {
                 String word = wordBefore(text, wordEnd);
                 // In a phrase such as "timeout of 5s", the name is the word before "of".
-                Name name = parseName(word.equals("of") && wordEnd > 3 ? wordBefore(text, wordEnd - 3) : word);
+                ParsedFieldName name =
+                        parseName(word.equals("of") && wordEnd > 3 ? wordBefore(text, wordEnd - 3) : word);
                 if (isKeyValuePair && !word.isEmpty() && (name.unitMillis() > 0 || !Double.isNaN(value.millis()))) {
                     addIfElapsedTime(word, name, value, durations);
                 } else if (!Double.isNaN(value.millis())) {
@@ -109,7 +110,8 @@ public final class DurationExtractor {
         }
     }
 
-    private static void addIfElapsedTime(String key, Name name, Value value, Map<String, Double> durations) {
+    private static void addIfElapsedTime(
+            String key, ParsedFieldName name, ParsedNumber value, Map<String, Double> durations) {
         double millis = Double.isNaN(value.millis()) && name.unitMillis() > 0
                 ? value.number() * name.unitMillis()
                 : value.millis();
@@ -132,25 +134,25 @@ public final class DurationExtractor {
         return isDigit(text, start - 1) ? "" : text.substring(start, end);
     }
 
-    private Name parseName(String key) {
-        if (parsedNameCache.size() == NAMES_MAX) {
+    private ParsedFieldName parseName(String key) {
+        if (parsedNameCache.size() == CACHED_NAMES_MAX) {
             parsedNameCache.clear();
         }
         return parsedNameCache.computeIfAbsent(key, _ -> {
-            String words = WORD_START.matcher(key).replaceAll("_").toLowerCase(Locale.ROOT);
+            String words = WORD_BOUNDARY.matcher(key).replaceAll("_").toLowerCase(Locale.ROOT);
             String last = words.substring(words.lastIndexOf('_') + 1);
             // The suffixes "min" and "h" are rarely time units, as in size_min and box_h.
             boolean isUnit = last.length() < words.length() && !last.equals("min") && !last.equals("h");
             // The responseTime of pino-http and Fastify is in milliseconds.
             double unitMillis = key.equals("responseTime")
                     ? 1
-                    : NGINX_TIMING.matcher(words).matches() ? 1e3 : isUnit ? UNITS.getOrDefault(last, 0.0) : 0;
-            return new Name(!NOT_ELAPSED_TIME.matcher(words).find(), unitMillis);
+                    : NGINX_TIMING.matcher(words).matches() ? 1e3 : isUnit ? MILLIS_BY_UNIT.getOrDefault(last, 0.0) : 0;
+            return new ParsedFieldName(!NOT_ELAPSED_TIME.matcher(words).find(), unitMillis);
         });
     }
 
     /** Whether a number can start here, as opposed to inside an id, path, time of day or negative number. */
-    private static boolean startsValue(String text, int index) {
+    private static boolean canStartValue(String text, int index) {
         char before = index == 0 ? ' ' : text.charAt(index - 1);
         return " \t=([{<>~\"'|".indexOf(before) >= 0 || ((before == ':' || before == ',') && !isDigit(text, index - 2));
     }
@@ -158,7 +160,7 @@ public final class DurationExtractor {
     /**
      * Parses a number with an optional unit, or a compound such as {@code 1h2m3.5s}. Returns null for anything else.
      */
-    private static @Nullable Value parseValue(String text, int start) {
+    private static @Nullable ParsedNumber parseValue(String text, int start) {
         double millis = 0;
         int parts = 0;
         for (int index = start; index - start < WORD_CHARS_MAX; parts++) {
@@ -171,14 +173,14 @@ public final class DurationExtractor {
             boolean hasMoreParts = isDigit(text, end) && unitStart == numberEnd;
             double unitMillis = unitMillis(text.substring(unitStart, end), parts > 0 || hasMoreParts);
             // Without a valid unit, only a plain number is accepted. Its field name may still imply a unit.
-            if (unitMillis == 0 || !(hasMoreParts || endsValue(text, end))) {
-                return parts == 0 && endsValue(text, numberEnd)
-                        ? new Value(parseNumber(text, index, numberEnd), Double.NaN, numberEnd)
+            if (unitMillis == 0 || !(hasMoreParts || canEndValue(text, end))) {
+                return parts == 0 && canEndValue(text, numberEnd)
+                        ? new ParsedNumber(parseNumber(text, index, numberEnd), Double.NaN, numberEnd)
                         : null;
             }
             millis += parseNumber(text, index, numberEnd) * unitMillis;
             if (!hasMoreParts) {
-                return new Value(0, millis, end);
+                return new ParsedNumber(0, millis, end);
             }
             index = end;
         }
@@ -190,10 +192,10 @@ public final class DurationExtractor {
         if (isCompound && (word.equals("m") || word.equals("d"))) {
             return word.equals("m") ? 6e4 : 8.64e7;
         }
-        return UNITS.getOrDefault(word.length() > 2 ? word.toLowerCase(Locale.ROOT) : word, 0.0);
+        return MILLIS_BY_UNIT.getOrDefault(word.length() > 2 ? word.toLowerCase(Locale.ROOT) : word, 0.0);
     }
 
-    private static boolean endsValue(String text, int index) {
+    private static boolean canEndValue(String text, int index) {
         if (index == text.length()) {
             return true;
         }

@@ -60,13 +60,13 @@ public record LoggedException(String type, String message, String origin, String
     private static final Pattern ANY_CLASS_HEADER = Pattern.compile("(?:Caused by: )?([\\w.$]++)(?:: (.*))?");
 
     /** The start of a stack from the PostgreSQL driver of Node.js. */
-    private static final String PLAIN_ERROR = "error: ";
+    private static final String NODE_POSTGRES_ERROR_PREFIX = "error: ";
 
     /** Matches a quoted logfmt value that is not closed on its line. */
-    private static final Pattern OPEN_VALUE = Pattern.compile("=\"[^\"]++$");
+    private static final Pattern UNCLOSED_LOGFMT_VALUE = Pattern.compile("=\"[^\"]++$");
 
     /** Matches the end of a Ruby error line. Group 1 is the message, and group 2 the class. */
-    private static final Pattern RUBY = Pattern.compile(":in [`'][^']++': (.*) \\(([A-Z][\\w:]++)\\)$");
+    private static final Pattern RUBY_ERROR_LINE = Pattern.compile(":in [`'][^']++': (.*) \\(([A-Z][\\w:]++)\\)$");
 
     /**
      * Matches a stack frame. Group 1 is the location in an indented frame (Java, Node.js, Python, Go), group 2 in a
@@ -79,16 +79,16 @@ public record LoggedException(String type, String message, String origin, String
      * Matches frames of runtimes and third-party libraries, which are used as the origin only if there is no
      * application frame.
      */
-    private static final Pattern LIBRARY =
+    private static final Pattern LIBRARY_FRAME =
             Pattern.compile("-packages/|/lib/python|<frozen|node_modules|node:|/usr/(?:share|lib)/|/gems/|/vendor/"
                 + "|/src/(?:runtime|net)/|/pkg/mod/|<anonymous>\\)|^(?:javax?|jakarta|jdk|sun|com\\.(?:sun|zaxxer|mysql|fasterxml)|kotlin|scala|System|Microsoft"
                 + "|io\\.(?:netty|vertx)|org\\.(?:apache|springframework|hibernate|postgresql|eclipse))\\.");
     /** Matches the release-specific parts of a frame, such as line numbers and directories. */
-    private static final Pattern POSITION = Pattern.compile(
+    private static final Pattern RELEASE_SPECIFIC_FRAME_PARTS = Pattern.compile(
             "[^\\s(\"/]*+/|\"|, line \\d++,?|:(?:line )?\\d++|\\(\\d++\\).*| \\+0x.*| ~?\\[.*|\\$\\d++");
 
     private static final Pattern WORD = Pattern.compile("(?<!\\S)\\p{L}{2,20}+(?=[:,.]?(?:\\s|$))");
-    private static final int WORDS_MAX = 8;
+    private static final int SIGNATURE_WORDS_MAX = 8;
     private static final int LINES_MAX = 500;
     private static final int LINE_CHARS_MAX = 400;
     private static final int NAME_CHARS_MAX = 150;
@@ -98,7 +98,7 @@ public record LoggedException(String type, String message, String origin, String
     }
 
     /** Extracts the entry's exception, or returns null if there is none. */
-    public static @Nullable LoggedException of(ParsedLogEntry entry) {
+    public static @Nullable LoggedException extractOrNull(ParsedLogEntry entry) {
         String stack = LoggedRequest.firstAttribute(entry, STACK_ATTRIBUTES);
         boolean isBelowWarn =
                 entry.level() != LogEntryLevel.UNKNOWN && entry.level().compareTo(LogEntryLevel.WARN) < 0;
@@ -112,14 +112,17 @@ public record LoggedException(String type, String message, String origin, String
         }
         String type = LoggedRequest.firstAttribute(entry, TYPE_ATTRIBUTES);
         String message = LoggedRequest.firstAttribute(entry, MESSAGE_ATTRIBUTES);
-        if (fromTrace != null && type.isEmpty() && stack.startsWith(PLAIN_ERROR)) {
-            return new LoggedException("error", firstLine(stack.substring(PLAIN_ERROR.length())), fromTrace.origin);
+        if (fromTrace != null && type.isEmpty() && stack.startsWith(NODE_POSTGRES_ERROR_PREFIX)) {
+            return new LoggedException(
+                    "error",
+                    truncatedFirstLine(stack.substring(NODE_POSTGRES_ERROR_PREFIX.length())),
+                    fromTrace.origin);
         }
         return EMPTY_ERROR_VALUES.contains(type) && EMPTY_ERROR_VALUES.contains(message)
                 ? null
                 : new LoggedException(
                         TextTruncation.truncate(type, NAME_CHARS_MAX),
-                        firstLine(message),
+                        truncatedFirstLine(message),
                         fromTrace == null ? "" : fromTrace.origin);
     }
 
@@ -127,7 +130,7 @@ public record LoggedException(String type, String message, String origin, String
     private static String continuationLines(String body) {
         int end = Math.max(0, body.indexOf('\n'));
         String rest = body.substring(end);
-        return OPEN_VALUE.matcher(body).region(0, end).find()
+        return UNCLOSED_LOGFMT_VALUE.matcher(body).region(0, end).find()
                 ? rest.replaceFirst("(?<!\\\\)\"$", "").replace("\\\"", "\"")
                 : rest;
     }
@@ -148,8 +151,10 @@ public record LoggedException(String type, String message, String origin, String
         String chainStart = "";
         boolean inPythonTraceback = false;
         boolean needsApplicationFrame = true;
-        for (String line :
-                text.lines().limit(LINES_MAX).map(LoggedException::firstLine).toList()) {
+        for (String line : text.lines()
+                .limit(LINES_MAX)
+                .map(LoggedException::truncatedFirstLine)
+                .toList()) {
             Matcher frame = FRAME.matcher(line);
             boolean isIndented = line.startsWith(" ") || line.startsWith("\t");
             boolean isFrame = frame.matches();
@@ -165,7 +170,7 @@ public record LoggedException(String type, String message, String origin, String
             inPythonTraceback |= isFrame && line.contains("File \"");
             if (isFrame && (needsApplicationFrame || inPythonTraceback)) {
                 String location = frame.group(frame.group(1) != null ? 1 : frame.group(2) != null ? 2 : 3);
-                needsApplicationFrame = LIBRARY.matcher(location).find();
+                needsApplicationFrame = LIBRARY_FRAME.matcher(location).find();
                 origin = needsApplicationFrame && !origin.isEmpty() ? origin : location;
             }
         }
@@ -174,12 +179,13 @@ public record LoggedException(String type, String message, String origin, String
                 : new LoggedException(
                         TextTruncation.truncate(lastHeader.type, NAME_CHARS_MAX),
                         lastHeader.message,
-                        TextTruncation.truncate(POSITION.matcher(origin).replaceAll(""), NAME_CHARS_MAX),
+                        TextTruncation.truncate(
+                                RELEASE_SPECIFIC_FRAME_PARTS.matcher(origin).replaceAll(""), NAME_CHARS_MAX),
                         chainStart);
     }
 
     private static @Nullable LoggedException parseHeader(String line, boolean endsTraceback) {
-        Matcher matcher = RUBY.matcher(line);
+        Matcher matcher = RUBY_ERROR_LINE.matcher(line);
         if (matcher.find()) {
             return new LoggedException(matcher.group(2), matcher.group(1), "");
         }
@@ -193,7 +199,7 @@ public record LoggedException(String type, String message, String origin, String
     }
 
     /** Returns the first line, truncated at a word boundary, because redaction may not recognize a partial secret. */
-    public static String firstLine(String text) {
+    public static String truncatedFirstLine(String text) {
         int end = text.indexOf('\n') < 0 ? text.length() : text.indexOf('\n');
         return end <= LINE_CHARS_MAX
                 ? text.substring(0, end)
@@ -206,9 +212,9 @@ public record LoggedException(String type, String message, String origin, String
 
     /** The first line of an entry, and both ends of its exception chain or else its second line. */
     public static String excerpt(ParsedLogEntry entry, @Nullable LoggedException exception) {
-        String first = firstLine(entry.body());
+        String first = truncatedFirstLine(entry.body());
         String second = exception == null
-                ? firstLine(entry.body().substring(entry.body().indexOf('\n') + 1))
+                ? truncatedFirstLine(entry.body().substring(entry.body().indexOf('\n') + 1))
                 : exception.headline();
         String text = first.contains(second) ? first : first + "\n" + second;
         return exception == null || text.contains(exception.chainStart) ? text : text + "\n" + exception.chainStart;
@@ -226,7 +232,7 @@ public record LoggedException(String type, String message, String origin, String
     public String messageSignature() {
         return WORD.matcher(message)
                 .results()
-                .limit(WORDS_MAX)
+                .limit(SIGNATURE_WORDS_MAX)
                 .map(MatchResult::group)
                 .collect(Collectors.joining(" "));
     }

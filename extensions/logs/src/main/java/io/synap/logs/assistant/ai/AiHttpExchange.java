@@ -44,7 +44,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     static final int EVENTS_MAX = 3 * AiGateway.ANSWER_TOKENS_MAX;
 
     /** The process-wide heap budget for response bytes beyond {@link #UNSHARED_BYTES_MAX} per exchange. */
-    private static final Semaphore SHARED_BYTES = new Semaphore(16 << 20);
+    private static final Semaphore SHARED_BUFFER_BUDGET = new Semaphore(16 << 20);
 
     private static final int UNSHARED_BYTES_MAX = 512 << 10;
     private static final int PROVIDER_MESSAGE_CHARS_MAX = 300;
@@ -72,7 +72,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private final long startNanos = System.nanoTime();
     private long deadlineNanos;
 
-    private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream lineOrErrorBody = new ByteArrayOutputStream();
     private final StringBuilder data = new StringBuilder();
     private String eventName = "";
     private boolean isAfterCarriageReturn;
@@ -89,7 +89,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private CompletableFuture<Boolean> dataAvailable = new CompletableFuture<>();
 
     private long receivedBytes;
-    private int sharedBytes;
+    private int acquiredBudgetBytes;
     private @Nullable AiProviderFailure bufferFailure;
     private boolean isClosed;
 
@@ -134,9 +134,10 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
      *
      * @throws AiProviderFailure if the provider does not return a valid event stream
      */
-    void post(URI url, Map<String, String> headers, byte[] body, EventHandler eventHandler)
+    void postAndStreamEvents(URI url, Map<String, String> headers, byte[] body, EventHandler eventHandler)
             throws IOException, InterruptedException {
-        CompletableFuture<?> response = outboundTransport.send("POST", url, addresses(url), headers, body, this);
+        CompletableFuture<?> response =
+                outboundTransport.send("POST", url, resolveAllowedAddresses(url), headers, body, this);
         mayHaveReachedProvider = true;
         try {
             var _ = response.whenComplete((_, _) -> dataAvailable().complete(true));
@@ -145,7 +146,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                     throw timeoutFailure();
                 }
                 hasEnded = response.isDone();
-                read(drainBuffer(), eventHandler);
+                parseChunk(drainBuffer(), eventHandler);
                 if (isStreamComplete) {
                     return;
                 }
@@ -154,21 +155,21 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                 }
             }
             if (status != 0 && status != 200) {
-                JsonNode json = parse(line.toString(StandardCharsets.UTF_8));
-                throw failure(status, json.isArray() ? json.path(0) : json);
+                JsonNode json = parseJsonOrMissing(lineOrErrorBody.toString(StandardCharsets.UTF_8));
+                throw failureFromErrorResponse(status, json.isArray() ? json.path(0) : json);
             }
             if (response.isCompletedExceptionally()) {
                 mayHaveReachedProvider = false;
-                throw unreachable(response.exceptionNow());
+                throw transportFailure(response.exceptionNow());
             }
             // Some providers leave out the empty line after the last event.
-            read(new byte[] {'\n', '\n', '\n'}, eventHandler);
+            parseChunk(new byte[] {'\n', '\n', '\n'}, eventHandler);
             if (eventCount == 0) {
                 throw misconfigured("the answer is no stream of events; check the provider's url");
             }
         } finally {
             response.cancel(true);
-            close();
+            stopBufferingAndReleaseBudget();
         }
     }
 
@@ -180,7 +181,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     /**
      * Resolves the provider's host. Special-purpose addresses, such as link-local ones, must be configured explicitly.
      */
-    private List<InetAddress> addresses(URI url) throws IOException, InterruptedException {
+    private List<InetAddress> resolveAllowedAddresses(URI url) throws IOException, InterruptedException {
         List<String> hosts = new ArrayList<>(settings.specialAddresses());
         hosts.add(AllowedHosts.host(provider.url()));
         if (AllowedHosts.host(provider.url()).equalsIgnoreCase("localhost")) {
@@ -194,7 +195,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                 throw timeoutFailure();
             }
             if (resolved.isCompletedExceptionally()) {
-                throw unreachable(resolved.exceptionNow());
+                throw transportFailure(resolved.exceptionNow());
             }
             return allowed.allowedAddresses(url, resolved.resultNow());
         } catch (SynapException e) {
@@ -217,8 +218,8 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         int shared = receivedBytes > UNSHARED_BYTES_MAX ? chunk.length : 0;
         if (receivedBytes > RESPONSE_BYTES_MAX) {
             bufferFailure = sizeLimitFailure("an answer of more than " + (RESPONSE_BYTES_MAX >> 20) + " MB");
-        } else if (SHARED_BYTES.tryAcquire(shared)) {
-            sharedBytes += shared;
+        } else if (SHARED_BUFFER_BUDGET.tryAcquire(shared)) {
+            acquiredBudgetBytes += shared;
             receiveBuffer.writeBytes(chunk);
         } else {
             bufferFailure = new AiProviderFailure(
@@ -227,9 +228,9 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         dataAvailable.complete(true);
     }
 
-    private synchronized void close() {
+    private synchronized void stopBufferingAndReleaseBudget() {
         isClosed = true;
-        SHARED_BYTES.release(sharedBytes);
+        SHARED_BUFFER_BUDGET.release(acquiredBudgetBytes);
     }
 
     private synchronized CompletableFuture<Boolean> dataAvailable() {
@@ -246,24 +247,24 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         return part;
     }
 
-    /** Parses a chunk of the event stream. For an error status, accumulates the body in {@link #line} instead. */
-    private void read(byte[] part, EventHandler eventHandler) throws IOException {
+    /** Parses a chunk of the event stream. For an error status, accumulates the body in {@link #lineOrErrorBody} instead. */
+    private void parseChunk(byte[] part, EventHandler eventHandler) throws IOException {
         for (byte character : part) {
             if (status != 200 || (character != '\n' && character != '\r')) {
-                line.write(character);
+                lineOrErrorBody.write(character);
             } else if (character == '\r' || !isAfterCarriageReturn) {
-                endLine(eventHandler);
+                processCompletedLine(eventHandler);
             }
             isAfterCarriageReturn = character == '\r';
-            if (line.size() + data.length() > EVENT_BYTES_MAX) {
+            if (lineOrErrorBody.size() + data.length() > EVENT_BYTES_MAX) {
                 throw sizeLimitFailure("an event or an error of more than " + (EVENT_BYTES_MAX >> 10) + " KB");
             }
         }
     }
 
-    private void endLine(EventHandler eventHandler) throws IOException {
-        String text = line.toString(StandardCharsets.UTF_8);
-        line.reset();
+    private void processCompletedLine(EventHandler eventHandler) throws IOException {
+        String text = lineOrErrorBody.toString(StandardCharsets.UTF_8);
+        lineOrErrorBody.reset();
         // A stream of events can start with a byte order mark.
         if (eventCount == 0 && text.startsWith("\uFEFF")) {
             text = text.substring(1);
@@ -302,10 +303,10 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         if (++eventCount > EVENTS_MAX) {
             throw sizeLimitFailure("more than " + EVENTS_MAX + " events");
         }
-        JsonNode json = parse(event);
+        JsonNode json = parseJsonOrMissing(event);
         if (json.hasNonNull("error")
                 || json.at("/choices/0/finish_reason").asText().equals("error")) {
-            throw failure(AiProviderFailure.statusOf(json.path("error")), json);
+            throw failureFromErrorResponse(AiProviderFailure.statusOf(json.path("error")), json);
         }
         if (json.path("promptFeedback").hasNonNull("blockReason")) {
             throw new AiProviderFailure(
@@ -317,7 +318,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         return json;
     }
 
-    private static JsonNode parse(String text) {
+    private static JsonNode parseJsonOrMissing(String text) {
         try {
             return SnakeCaseJson.MAPPER.readTree(text);
         } catch (IOException e) {
@@ -325,7 +326,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         }
     }
 
-    private AiProviderFailure failure(int code, JsonNode responseBody) {
+    private AiProviderFailure failureFromErrorResponse(int code, JsonNode responseBody) {
         JsonNode error = responseBody.hasNonNull("error") ? responseBody.get("error") : responseBody;
         // FastAPI servers report errors in "detail", which can be structured.
         JsonNode message = error.isTextual() ? error : error.path(error.has("message") ? "message" : "detail");
@@ -333,12 +334,12 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         return AiProviderFailure.of(
                 code,
                 error,
-                redactApiKey(providerMessage),
+                shortenAndRedactApiKey(providerMessage),
                 AiProviderFailure.retryAfter(retryAfter, error, clock.instant()));
     }
 
     /** Shortens a message to one line, and replaces each word that contains part of the API key or a masked key. */
-    private String redactApiKey(String providerMessage) {
+    private String shortenAndRedactApiKey(String providerMessage) {
         int length = Math.min(KEY_PART_CHARS, apiKey.length());
         String text = TextTruncation.truncate(providerMessage, 4 * PROVIDER_MESSAGE_CHARS_MAX)
                 .replaceAll("[\\p{Cc}\\s]+", " ");
@@ -352,8 +353,8 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         return TextTruncation.truncate(clean, PROVIDER_MESSAGE_CHARS_MAX).strip();
     }
 
-    private AiProviderFailure unreachable(Throwable cause) {
-        String reason = redactApiKey(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+    private AiProviderFailure transportFailure(Throwable cause) {
+        String reason = shortenAndRedactApiKey(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
         if (Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
                 .limit(CAUSES_MAX)
                 .anyMatch(CertificateException.class::isInstance)) {

@@ -127,11 +127,11 @@ final class ChatModelCall implements StreamingChatResponseHandler {
             boolean requestsUsage)
             throws IOException, InterruptedException {
         ChatModelCall chat = new ChatModelCall();
-        CapturingHttpClient prepared = new CapturingHttpClient();
-        buildModel(provider, model, exchange.apiKey, aiRequest.options.answerTokensMax(), prepared)
-                .chat(messages(aiRequest), chat);
-        HttpRequest request = Objects.requireNonNull(prepared.request);
-        ServerSentEventListener listener = Objects.requireNonNull(prepared.listener);
+        CapturingHttpClient capturingClient = new CapturingHttpClient();
+        buildModel(provider, model, exchange.apiKey, aiRequest.options.answerTokensMax(), capturingClient)
+                .chat(toChatMessages(aiRequest), chat);
+        HttpRequest request = Objects.requireNonNull(capturingClient.request);
+        ServerSentEventListener listener = Objects.requireNonNull(capturingClient.listener);
         Map<String, String> headers = new HashMap<>();
         request.headers().forEach((name, values) -> headers.put(name, String.join(", ", values)));
         // Without this header a server or a proxy may compress the events.
@@ -141,10 +141,10 @@ final class ChatModelCall implements StreamingChatResponseHandler {
             body = SnakeCaseJson.write(
                     SnakeCaseJson.read(body, ObjectNode.class).without("stream_options"));
         }
-        exchange.post(URI.create(request.url()), headers, body, (name, data, json) -> {
+        exchange.postAndStreamEvents(URI.create(request.url()), headers, body, (name, data, json) -> {
             int previousLength = chat.text.length();
             chat.hasDoneEvent |= data.equals(DONE);
-            chat.decode(() ->
+            chat.runDecodeStep(() ->
                     listener.onEvent(new ServerSentEvent(name.isEmpty() ? null : name, normalizeEvent(data, json))));
             String chunk = chat.answerDeltaSince(previousLength);
             if (!chunk.isEmpty()) {
@@ -152,8 +152,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
             }
             return chat.hasDoneEvent || chat.response != null;
         });
-        chat.decode(listener::onClose);
-        return chat.answer(provider, model, counters);
+        chat.runDecodeStep(listener::onClose);
+        return chat.recordUsageAndBuildAnswer(provider, model, counters);
     }
 
     /**
@@ -240,7 +240,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         };
     }
 
-    private static List<ChatMessage> messages(AiRequest aiRequest) {
+    private static List<ChatMessage> toChatMessages(AiRequest aiRequest) {
         List<ChatMessage> chatMessages = new ArrayList<>();
         if (!aiRequest.system.isBlank()) {
             chatMessages.add(SystemMessage.from(aiRequest.system));
@@ -255,7 +255,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
      * Runs a decoding step of the library and checks the text limit. The library's exceptions quote the provider's
      * bytes, so they are replaced with a generic failure.
      */
-    private void decode(Runnable step) {
+    private void runDecodeStep(Runnable step) {
         try {
             step.run();
         } catch (RuntimeException e) {
@@ -272,39 +272,41 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         }
     }
 
-    private AiGateway.Answer answer(AiSettings.Provider provider, String model, AiCounters.Calls counters) {
+    private AiGateway.Answer recordUsageAndBuildAnswer(
+            AiSettings.Provider provider, String model, AiCounters.Calls counters) {
         // The library treats a closed connection as a complete response, so check for an end marker.
         if (response == null || (response.finishReason() == null && !hasDoneEvent)) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "the stream has ended before the answer; try again");
         }
         TokenUsage usage = Objects.requireNonNullElseGet(response.tokenUsage(), TokenUsage::new);
-        long input = count(usage.inputTokenCount());
+        long inputTokens = tokenCountOrZero(usage.inputTokenCount());
         // Gemini bills its reasoning as output, but counts it only in the total.
-        long output = Math.max(count(usage.outputTokenCount()), count(usage.totalTokenCount()) - input);
-        Double cost = provider.cost(model, input, output);
-        counters.recordUsage(input, output, cost == null ? 0 : cost);
-        FinishReason end = response.finishReason();
+        long outputTokens = Math.max(
+                tokenCountOrZero(usage.outputTokenCount()), tokenCountOrZero(usage.totalTokenCount()) - inputTokens);
+        Double cost = provider.cost(model, inputTokens, outputTokens);
+        counters.recordUsage(inputTokens, outputTokens, cost == null ? 0 : cost);
+        FinishReason finishReason = response.finishReason();
         if (answerStart < 0) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.REFUSED,
-                    end == FinishReason.LENGTH
+                    finishReason == FinishReason.LENGTH
                             ? "the model has used all tokens before its answer; allow more, or choose another model"
                             : "the model has answered without text; ask in another way, or choose another model");
         }
-        boolean truncated = end != null && end != FinishReason.STOP;
+        boolean truncated = finishReason != null && finishReason != FinishReason.STOP;
         return new AiGateway.Answer(
                 text.substring(answerStart),
                 provider.name(),
                 model,
-                input,
-                output,
+                inputTokens,
+                outputTokens,
                 cost,
                 /* cached= */ false,
                 truncated);
     }
 
-    private static long count(@Nullable Integer tokens) {
+    private static long tokenCountOrZero(@Nullable Integer tokens) {
         return tokens == null ? 0 : Math.max(0, tokens);
     }
 

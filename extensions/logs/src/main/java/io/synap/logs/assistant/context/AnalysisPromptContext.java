@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AnalysisPromptContext {
     /** The JSON field that counts the patterns missing from all pages of the evidence. */
-    static final String NOT_LISTED = "patterns_not_listed";
+    static final String UNLISTED_PATTERNS_FIELD = "patterns_not_listed";
 
     /** The pattern limit for a project without an analysis. */
     private static final int PATTERNS_MAX = 100;
@@ -43,7 +43,7 @@ public final class AnalysisPromptContext {
      * Each selector lists the fields of the minimal, standard and full detail tiers. {@code name=path} renames a field,
      * and {@code name@path} also formats it as a timestamp.
      */
-    private static final PromptFieldSelector ANALYSIS = new PromptFieldSelector(
+    private static final PromptFieldSelector ANALYSIS_FIELDS = new PromptFieldSelector(
             "project analysis=id from@report/summary/first_ms to@report/summary/last_ms records=report/summary/records"
                     + " errors=report/summary/errors partial=report/summary/partial",
             "name file room filters analysed@ended_ms pattern_count=report/summary/patterns"
@@ -51,24 +51,24 @@ public final class AnalysisPromptContext {
                     + " levels=report/summary/levels classes=report/summary/classes",
             "quality=report/quality");
 
-    private static final PromptFieldSelector PROBLEM = new PromptFieldSelector(
+    private static final PromptFieldSelector PROBLEM_FIELDS = new PromptFieldSelector(
             "pattern_id severity category count template",
             "problem_count first@first_ms last@last_ms example",
             "level confidence");
-    private static final PromptFieldSelector PATTERN =
+    private static final PromptFieldSelector PATTERN_FIELDS =
             new PromptFieldSelector("pattern_id count template", "level", "first@first_ms last@last_ms example");
-    private static final PromptFieldSelector RARE_PATTERN =
+    private static final PromptFieldSelector RARE_PATTERN_FIELDS =
             new PromptFieldSelector("pattern_id=id count category template", "", "");
-    private static final PromptFieldSelector ANOMALY = new PromptFieldSelector(
+    private static final PromptFieldSelector ANOMALY_FIELDS = new PromptFieldSelector(
             "kind from@from_ms pattern_id source template ",
             "to@to_ms explanation service=change/service exception=change/exception incident=change/incident"
                     + " origin=change/origin evidence=change/evidence",
             "score record_id related_pattern_ids");
-    private static final PromptFieldSelector BOTTLENECK = new PromptFieldSelector(
+    private static final PromptFieldSelector BOTTLENECK_FIELDS = new PromptFieldSelector(
             "template p95_ms trend=trend/direction",
             "pattern_id name count p50_ms max_ms",
             "total_ms p99_ms change_points");
-    private static final PromptFieldSelector TIMELINE_BUCKET =
+    private static final PromptFieldSelector TIMELINE_BUCKET_FIELDS =
             new PromptFieldSelector("from@start_ms count errors", "", "");
 
     private static final Comparator<AnalysisReport.TopPattern> WORST_FIRST = Comparator.comparing(
@@ -87,18 +87,18 @@ public final class AnalysisPromptContext {
     }
 
     /**
-     * @param analysis an analysis id; empty selects the latest completed analysis, or the current patterns if there
+     * @param analysisId an analysis id; empty selects the latest completed analysis, or the current patterns if there
      *     is none
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if the analysis is not
      *     completed
      */
-    public static AnalysisPromptContext of(LogProjectStore store, String project, String analysis) {
+    public static AnalysisPromptContext of(LogProjectStore store, String project, String analysisId) {
         return new AnalysisPromptContext(
                 store,
                 project,
-                analysis.isEmpty()
+                analysisId.isEmpty()
                         ? CompletedAnalysis.latest(store, project).orElse(null)
-                        : CompletedAnalysis.read(store, project, analysis));
+                        : CompletedAnalysis.read(store, project, analysisId));
     }
 
     /** Creates a context from the current patterns, ignoring any analysis. */
@@ -115,12 +115,12 @@ public final class AnalysisPromptContext {
      *
      * @throws SynapException INVALID_ARGUMENT if the budget is below {@link TokenBudget#BUDGET_MIN}
      */
-    public ObjectNode evidenceWithinBudget(int budget, TextRedactor redactor) {
-        OutputDetailLevel tier = budget < 2 * OutputDetailLevel.MINIMAL.tokensMax()
+    public ObjectNode evidenceWithinBudget(int tokenBudget, TextRedactor redactor) {
+        OutputDetailLevel tier = tokenBudget < 2 * OutputDetailLevel.MINIMAL.tokensMax()
                 ? OutputDetailLevel.MINIMAL
                 : OutputDetailLevel.STANDARD;
-        ObjectNode json =
-                TokenBudget.of(evidence(tier, redactor), tier, budget, "", null).json();
+        ObjectNode json = TokenBudget.of(evidence(tier, redactor), tier, tokenBudget, "", null)
+                .json();
         ObjectNode data = json.withObjectProperty("data");
         return json.has("omitted") ? data.set("omitted", json.get("omitted")) : data;
     }
@@ -136,7 +136,7 @@ public final class AnalysisPromptContext {
         AnalysisReport report = analysis.report();
         // Learn secrets from the examples, because findings contain only the templates.
         report.patterns().forEach(each -> redactor.learn(each.example()));
-        ObjectNode json = ANALYSIS.of(SnakeCaseJson.MAPPER.valueToTree(analysis), tier, redactor);
+        ObjectNode json = ANALYSIS_FIELDS.of(SnakeCaseJson.MAPPER.valueToTree(analysis), tier, redactor);
         if (tier != OutputDetailLevel.MINIMAL
                 && !report.summary().limitsReached().isEmpty()) {
             json.put(
@@ -144,11 +144,11 @@ public final class AnalysisPromptContext {
                     redactor.apply(String.join(" ", report.summary().limitsReached())));
         }
 
-        json.set("problems", PROBLEM.ofAll(problems(report.patterns()), tier, redactor));
-        json.set("anomalies", ANOMALY.ofAll(report.anomalies(), tier, redactor));
+        json.set("problems", PROBLEM_FIELDS.ofAll(errorPatternsBySeverity(report.patterns()), tier, redactor));
+        json.set("anomalies", ANOMALY_FIELDS.ofAll(report.anomalies(), tier, redactor));
         json.set("correlations", PromptFieldSelector.CORRELATION.ofAll(report.correlations(), tier, redactor));
-        json.set("bottlenecks", BOTTLENECK.ofAll(report.bottlenecks(), tier, redactor));
-        json.set("other_patterns", PATTERN.ofAll(nonErrorPatterns(report.patterns()), tier, redactor));
+        json.set("bottlenecks", BOTTLENECK_FIELDS.ofAll(report.bottlenecks(), tier, redactor));
+        json.set("other_patterns", PATTERN_FIELDS.ofAll(nonErrorPatterns(report.patterns()), tier, redactor));
         if (tier == OutputDetailLevel.FULL) {
             Set<String> listedIds = report.patterns().stream()
                     .map(AnalysisReport.TopPattern::patternId)
@@ -156,16 +156,16 @@ public final class AnalysisPromptContext {
             List<?> rarePatterns = analysis.comparisonInput(store).patterns().stream()
                     .filter(each -> !listedIds.contains(each.id()))
                     .toList();
-            json.set("rarer_patterns", RARE_PATTERN.ofAll(rarePatterns, tier, redactor));
-            json.set("timeline", TIMELINE_BUCKET.ofAll(report.timeline(), tier, redactor));
+            json.set("rarer_patterns", RARE_PATTERN_FIELDS.ofAll(rarePatterns, tier, redactor));
+            json.set("timeline", TIMELINE_BUCKET_FIELDS.ofAll(report.timeline(), tier, redactor));
         }
         int listed = report.patterns().size() + json.path("rarer_patterns").size();
         return report.summary().patterns() > listed
-                ? json.put(NOT_LISTED, report.summary().patterns() - listed)
+                ? json.put(UNLISTED_PATTERNS_FIELD, report.summary().patterns() - listed)
                 : json;
     }
 
-    private static List<AnalysisReport.TopPattern> problems(List<AnalysisReport.TopPattern> patterns) {
+    private static List<AnalysisReport.TopPattern> errorPatternsBySeverity(List<AnalysisReport.TopPattern> patterns) {
         return patterns.stream()
                 .filter(each -> each.category() != LogErrorCategory.NONE)
                 .sorted(WORST_FIRST)
@@ -179,7 +179,7 @@ public final class AnalysisPromptContext {
     }
 
     /** The findings of the largest incident, the probable cause first. They are not redacted. */
-    public List<AnomalyFinding> incident() {
+    public List<AnomalyFinding> largestIncidentFindings() {
         return analysis().stream()
                 .flatMap(each -> each.report().anomalies().stream())
                 .filter(each -> each.change() != null && each.change().incident() == 1)
@@ -187,12 +187,13 @@ public final class AnalysisPromptContext {
     }
 
     /** The patterns that report a problem, the most severe first. They are not redacted. */
-    public List<AnalysisReport.TopPattern> problems() {
-        return problems(analysis == null ? currentPatterns() : analysis.report().patterns());
+    public List<AnalysisReport.TopPattern> errorPatternsBySeverity() {
+        return errorPatternsBySeverity(
+                analysis == null ? readTopCurrentPatterns() : analysis.report().patterns());
     }
 
     /** Returns the project's top patterns, ordered by log level and then by count. */
-    private List<AnalysisReport.TopPattern> currentPatterns() {
+    private List<AnalysisReport.TopPattern> readTopCurrentPatterns() {
         Comparator<PatternWithExample> order = Comparator.comparing(
                 PatternWithExample::summary,
                 Comparator.comparingInt((PatternSummary each) -> PatternSummary.LEVELS.indexOf(each.severity()))
@@ -211,19 +212,19 @@ public final class AnalysisPromptContext {
         PatternClassifier classifier = PatternClassifier.of(store, rooms.project());
         return topPatterns.stream()
                 .sorted(order.reversed())
-                .map(each -> classified(each, classifier))
+                .map(each -> toTopPattern(each, classifier))
                 .toList();
     }
 
     private ObjectNode currentPatternEvidence(OutputDetailLevel tier, TextRedactor redactor) {
-        List<AnalysisReport.TopPattern> patterns = currentPatterns();
+        List<AnalysisReport.TopPattern> patterns = readTopCurrentPatterns();
         MiningCheckpoint checkpoint = rooms.checkpoint();
         ObjectNode json = SnakeCaseJson.object()
                 .put("project", rooms.project())
                 .put("records", checkpoint.entries())
                 .put("pattern_count", checkpoint.patterns());
-        json.set("problems", PROBLEM.ofAll(problems(patterns), tier, redactor));
-        return json.set("other_patterns", PATTERN.ofAll(nonErrorPatterns(patterns), tier, redactor));
+        json.set("problems", PROBLEM_FIELDS.ofAll(errorPatternsBySeverity(patterns), tier, redactor));
+        return json.set("other_patterns", PATTERN_FIELDS.ofAll(nonErrorPatterns(patterns), tier, redactor));
     }
 
     /**
@@ -231,7 +232,7 @@ public final class AnalysisPromptContext {
      *
      * @throws SynapException PATTERN_NOT_FOUND
      */
-    public ArrayNode patterns(List<String> ids, TextRedactor redactor) {
+    public ArrayNode redactedPatternsJson(List<String> ids, TextRedactor redactor) {
         List<AnalysisReport.TopPattern> reportPatterns =
                 analysis == null ? List.of() : analysis.report().patterns();
         PatternClassifier classifier = PatternClassifier.of(store, rooms.project());
@@ -241,17 +242,17 @@ public final class AnalysisPromptContext {
                         .filter(each -> each.patternId().equals(id))
                         .findFirst()
                         .orElseGet(
-                                () -> classified(stored.getWithExample(StoredPatternReader.checkId(id)), classifier)))
+                                () -> toTopPattern(stored.getWithExample(StoredPatternReader.checkId(id)), classifier)))
                 .toList();
-        return PROBLEM.ofAll(patterns, OutputDetailLevel.STANDARD, redactor);
+        return PROBLEM_FIELDS.ofAll(patterns, OutputDetailLevel.STANDARD, redactor);
     }
 
     /** Converts a stored pattern to the classified form used in reports. */
-    public static AnalysisReport.TopPattern classified(PatternWithExample pattern, PatternClassifier classifier) {
-        return classified(pattern.summary(), pattern.example().get(), classifier.classify(pattern));
+    public static AnalysisReport.TopPattern toTopPattern(PatternWithExample pattern, PatternClassifier classifier) {
+        return toTopPattern(pattern.summary(), pattern.example().get(), classifier.classify(pattern));
     }
 
-    public static AnalysisReport.TopPattern classified(
+    public static AnalysisReport.TopPattern toTopPattern(
             PatternSummary summary, String example, PatternClassification classification) {
         return new AnalysisReport.TopPattern(
                 summary.id(),

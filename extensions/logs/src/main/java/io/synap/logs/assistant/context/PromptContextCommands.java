@@ -35,7 +35,7 @@ public final class PromptContextCommands {
         String cursor = request.has(CURSOR) ? request.text(CURSOR) : null;
         // A cursor stays pinned to its analysis, even if a newer one completes.
         String cursorAnalysisId =
-                cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
+                cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.CURSOR_SEPARATOR)));
         AnalysisPromptContext context =
                 AnalysisPromptContext.of(store, request.project(), request.text(TICKET_ANALYSIS, cursorAnalysisId));
         String id = context.analysis().map(CompletedAnalysis::id).orElse("");
@@ -47,11 +47,11 @@ public final class PromptContextCommands {
                             ? "The project has no records. Upload a file or add a source."
                             : "No analysis is completed; these are the most severe patterns so far. Start an analysis"
                                     + " for anomalies, correlations and bottlenecks.");
-        } else if (evidence.has(AnalysisPromptContext.NOT_LISTED)) {
+        } else if (evidence.has(AnalysisPromptContext.UNLISTED_PATTERNS_FIELD)) {
             evidence.put("advice", "The tier full has up to 2,000 patterns, and the list of patterns has all.");
         }
         String path = ConsoleLinks.path(request.project(), id.isEmpty() ? "patterns" : "analyses", "analysis", id);
-        String link = request.link(store.settings().links(), path);
+        String link = request.publicUrl(store.settings().links(), path);
         int budget = tier.tokensMax() - (link.equals(path) ? ORIGIN_TOKENS : 0);
         return ExtensionReply.of(TokenBudget.of(evidence.put("link", link), tier, budget, id, cursor)
                 .json());

@@ -91,7 +91,9 @@ public final class LogTicketCommands {
                 request.choice(SEVERITY, "medium", Ticket.SEVERITIES),
                 Ticket.STATUSES.getFirst(),
                 request.text(ANALYSIS, ""),
-                request.list(PATTERNS, PATTERNS_MAX).stream().distinct().toList(),
+                request.arrayOrCommaList(PATTERNS, PATTERNS_MAX).stream()
+                        .distinct()
+                        .toList(),
                 request.caller().user(),
                 now,
                 now);
@@ -124,8 +126,8 @@ public final class LogTicketCommands {
                 ? AnalysisPromptContext.ofCurrentPatterns(store, request.project())
                 : AnalysisPromptContext.of(store, request.project(), ticket.analysis());
         TextRedactor redaction = store.newRedactor();
-        ObjectNode linked =
-                SnakeCaseJson.object().set("linked_patterns", context.patterns(ticket.patterns(), redaction));
+        ObjectNode linked = SnakeCaseJson.object()
+                .set("linked_patterns", context.redactedPatternsJson(ticket.patterns(), redaction));
         // The large budget fits all patterns, while the standard tier truncates their strings.
         ObjectNode evidence = TokenBudget.of(
                         linked, OutputDetailLevel.STANDARD, OutputDetailLevel.FULL.tokensMax(), "", null)
@@ -196,6 +198,6 @@ public final class LogTicketCommands {
     private ObjectNode withConsoleLink(ExtensionRequest request, ObjectNode ticket) {
         String path = ConsoleLinks.path(
                 request.project(), "tickets", "ticket", ticket.path("id").asText());
-        return ticket.put("link", request.link(store.settings().links(), path));
+        return ticket.put("link", request.publicUrl(store.settings().links(), path));
     }
 }

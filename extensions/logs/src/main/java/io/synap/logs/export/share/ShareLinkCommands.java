@@ -74,7 +74,7 @@ public final class ShareLinkCommands {
         return ListQuerySchema.of("id", ShareLink::id)
                 .text("analysis_id", ShareLink::analysisId)
                 .text("name", ShareLink::name)
-                .ranked(
+                .orderedEnum(
                         "status",
                         LowerCaseEnum.texts(ShareLink.Status.values()),
                         link -> link.status(now.getAsLong()).text())
@@ -90,7 +90,7 @@ public final class ShareLinkCommands {
         // Without this check, the link could expose a report that its creator may not read.
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
-        String name = request.name(NAME, (int) NAME.max());
+        String name = request.displayName(NAME, (int) NAME.max());
         long ttlMillis = ttlMillis(request);
         long maxViews = request.integer(MAX_VIEWS, 0);
         boolean redacted = !request.has(REDACT) || request.flag(REDACT);
@@ -119,7 +119,7 @@ public final class ShareLinkCommands {
                 .forEach(
                         field -> details.put(field, link.toJson(now).path(field).asText("")));
         request.caller().audit("share.created", details);
-        return ExtensionReply.of(link.toJson(now).put("url", request.link(settings, token.path())));
+        return ExtensionReply.of(link.toJson(now).put("url", request.publicUrl(settings, token.path())));
     }
 
     private long ttlMillis(ExtensionRequest request) {

@@ -49,7 +49,7 @@ final class ShareLinkViewHandler {
     private final ExtensionRequest request;
 
     /** The client's IP network, which is the rate limiting key. */
-    private final String network;
+    private final String clientNetwork;
 
     /** The audit event fields collected so far. */
     private final Map<String, String> auditDetails = new HashMap<>();
@@ -57,12 +57,12 @@ final class ShareLinkViewHandler {
     ShareLinkViewHandler(Dependencies dependencies, ExtensionRequest request) {
         this.dependencies = dependencies;
         this.request = request;
-        this.network = ShareLinkRateLimiter.network(request.caller().address());
+        this.clientNetwork = ShareLinkRateLimiter.network(request.caller().address());
     }
 
     ExtensionReply handle() throws IOException {
         try {
-            return authorizeAndServe(findActiveLink());
+            return authorizeAndServe(rateLimitAndRequireActiveLink());
         } catch (SynapException e) {
             auditRefusal(e);
             throw e;
@@ -79,34 +79,34 @@ final class ShareLinkViewHandler {
     }
 
     /** Returns the exception to throw, and records the reason for the audit log. */
-    private SynapException refusal(ErrorCode code, String reason, String message) {
+    private SynapException recordRefusal(ErrorCode code, String reason, String message) {
         auditDetails.put("reason", reason);
         return new SynapException(code, message);
     }
 
-    private SynapException unknownLink() {
+    private SynapException recordUnknownLinkRefusal() {
         auditDetails.put("reason", "unknown");
         return ShareLinkCommands.unknownLink();
     }
 
-    private ShareLink findActiveLink() {
+    private ShareLink rateLimitAndRequireActiveLink() {
         ShareLinkToken token = new ShareLinkToken(request.text(TOKEN));
         ShareLink link = dependencies
                 .rateLimiter()
                 .find(
-                        network,
+                        clientNetwork,
                         token.id(),
                         () -> dependencies.links().find(token.id()).filter(token::matches))
-                .orElseThrow(this::unknownLink);
+                .orElseThrow(this::recordUnknownLinkRefusal);
         auditDetails.putAll(ShareLinkCommands.auditDetails(link));
-        dependencies.rateLimiter().chargeVisit(network, link);
+        dependencies.rateLimiter().chargeVisit(clientNetwork, link);
         requireActive(link);
         try {
             var _ = CompletedAnalysis.read(dependencies.store(), link.project(), link.analysisId());
         } catch (SynapException e) {
             boolean isDeleted = e.code() == ErrorCode.PROJECT_NOT_FOUND || e.code() == ErrorCode.ANALYSIS_NOT_FOUND;
             throw isDeleted
-                    ? refusal(
+                    ? recordRefusal(
                             ErrorCode.SHARE_ENDED, "deleted", "the report of this link was deleted" + ASK_FOR_LINK_HINT)
                     : e;
         }
@@ -122,7 +122,7 @@ final class ShareLinkViewHandler {
             case REVOKED -> "the link was revoked";
         };
         if (!inactiveReason.isEmpty()) {
-            throw refusal(ErrorCode.SHARE_ENDED, status.text(), inactiveReason + ASK_FOR_LINK_HINT);
+            throw recordRefusal(ErrorCode.SHARE_ENDED, status.text(), inactiveReason + ASK_FOR_LINK_HINT);
         }
     }
 
@@ -130,7 +130,7 @@ final class ShareLinkViewHandler {
         if (request.has(PASSWORD)) {
             throw ExtensionRequest.invalid("a password must not be in the URL; send it in the body of a POST");
         }
-        ExportFormat format = format();
+        ExportFormat format = negotiateFormat();
         boolean isPost = request.method().equals("POST");
         boolean showsForm = accepts(ExportFormat.HTML);
         if (link.hasPassword()) {
@@ -152,14 +152,14 @@ final class ShareLinkViewHandler {
             // accept more than JSON.
             return formResponse(link, null);
         }
-        return serveReport(link, format);
+        return countViewAndServeReport(link, format);
     }
 
     private boolean accepts(ExportFormat format) {
         return request.header("accept").contains(format.mediaType());
     }
 
-    private ExportFormat format() {
+    private ExportFormat negotiateFormat() {
         return switch (request.text(
                 FORMAT, accepts(ExportFormat.JSON) && !accepts(ExportFormat.HTML) ? "json" : "html")) {
             case "html" -> ExportFormat.HTML;
@@ -201,11 +201,11 @@ final class ShareLinkViewHandler {
         if (!dependencies
                 .rateLimiter()
                 .tryPassword(
-                        network,
+                        clientNetwork,
                         link,
                         () -> ShareLinkCommands.await(
-                                dependencies.passwordHasher().matches(link.passwordHash(), password, network)))) {
-            throw refusal(
+                                dependencies.passwordHasher().matches(link.passwordHash(), password, clientNetwork)))) {
+            throw recordRefusal(
                     ErrorCode.SHARE_PASSWORD,
                     "wrong_password",
                     "the password is wrong; try again, or ask the person who sent the link");
@@ -213,7 +213,7 @@ final class ShareLinkViewHandler {
     }
 
     /** Renders the report, then durably counts the view, and only then sends the report. */
-    private ExtensionReply serveReport(ShareLink link, ExportFormat format) throws IOException {
+    private ExtensionReply countViewAndServeReport(ShareLink link, ExportFormat format) throws IOException {
         ByteArrayOutputStream report = new ByteArrayOutputStream();
         dependencies
                 .exporter()
@@ -233,18 +233,18 @@ final class ShareLinkViewHandler {
                         requireActive(current);
                         return current.withView(dependencies.store().clock().millis());
                     })
-                    .orElseThrow(this::unknownLink);
+                    .orElseThrow(this::recordUnknownLinkRefusal);
             dependencies.rateLimiter().audit(request.caller(), "share.viewed", auditDetails);
         }
         return new ExtensionReply.Bytes(
                 200,
-                headers(format, ReportExporter.POLICY + "; frame-ancestors 'none'"),
+                contentHeaders(format, ReportExporter.POLICY + "; frame-ancestors 'none'"),
                 ByteBuffer.wrap(report.toByteArray()));
     }
 
     /** @param error why the submitted password was rejected; null if none was submitted */
     private static ExtensionReply formResponse(ShareLink link, @Nullable SynapException error) {
-        Map<String, String> headers = headers(ExportFormat.HTML, ShareLinkPages.POLICY);
+        Map<String, String> headers = contentHeaders(ExportFormat.HTML, ShareLinkPages.POLICY);
         if (error instanceof RetryAfterException retryAfter) {
             headers.put("retry-after", Long.toString(retryAfter.seconds()));
         }
@@ -254,7 +254,7 @@ final class ShareLinkViewHandler {
     }
 
     /** Returns the content headers. The server adds the headers common to all public routes. */
-    private static Map<String, String> headers(ExportFormat format, String policy) {
+    private static Map<String, String> contentHeaders(ExportFormat format, String policy) {
         return new HashMap<>(Map.of("content-type", format.contentType(), "content-security-policy", policy));
     }
 }

@@ -82,12 +82,13 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     /** Returns null if the line is not a valid action. */
     private static @Nullable Action parseAction(byte[] body, int position, String defaultIndex) {
         try {
-            LazyJsonValue action = LazyJsonValue.object(body, position, LazyJsonValue.lineEnd(body, position))
+            LazyJsonValue action = LazyJsonValue.parseSingleObject(
+                            body, position, LazyJsonValue.lineEnd(body, position))
                     .nextChild(null);
             if (action == null || !ACTIONS.contains(action.name())) {
                 return null;
             }
-            LazyJsonValue index = action.member("_index");
+            LazyJsonValue index = action.findNonNullMember("_index");
             return new Action(action.name(), index == null ? defaultIndex : index.text());
         } catch (SynapException e) {
             return null;
@@ -105,7 +106,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         if (documentStart < 0) {
             throw malformed("the action has no document");
         }
-        LazyJsonValue json = LazyJsonValue.object(body, documentStart, LazyJsonValue.lineEnd(body, documentStart));
+        LazyJsonValue json =
+                LazyJsonValue.parseSingleObject(body, documentStart, LazyJsonValue.lineEnd(body, documentStart));
         String text = json.text();
         LogAttributeCollector attributes = new LogAttributeCollector();
         attributes.put("index", action.index());
@@ -125,8 +127,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
      */
     private static long readRsyslog(LazyJsonValue json, LogAttributeCollector attributes) {
         try {
-            LazyJsonValue time = json.member(RSYSLOG_TIME);
-            LazyJsonValue priority = json.member("priority");
+            LazyJsonValue time = json.findNonNullMember(RSYSLOG_TIME);
+            LazyJsonValue priority = json.findNonNullMember("priority");
             if (time == null || priority == null) {
                 return 0;
             }

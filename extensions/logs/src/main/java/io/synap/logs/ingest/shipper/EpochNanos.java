@@ -16,7 +16,7 @@ final class EpochNanos {
         try {
             String text = time.text();
             if (text.indexOf(':') < 0) {
-                return time.integer();
+                return time.longValue();
             }
             Instant instant = Instant.parse(text);
             return of(instant.getEpochSecond(), instant.getNano());

@@ -37,7 +37,7 @@ public final class GelfDecoder {
         try {
             byte[] json =
                     new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, reserveHeap).bytes();
-            return decode(LazyJsonValue.object(json, 0, json.length));
+            return decode(LazyJsonValue.parseSingleObject(json, 0, json.length));
         } catch (IOException e) {
             throw malformed("the message cannot be decompressed: " + e.getMessage());
         }

@@ -34,8 +34,9 @@ final class GelfHttpProtocol implements IngestProtocol {
     /** Whether the body is one JSON object or array, which may span several lines. */
     private static boolean isSingleJsonValue(byte[] body) {
         try {
-            int end =
-                    LazyJsonValue.first(body, 0, body.length).validateShallow().end();
+            int end = LazyJsonValue.parseFirstValue(body, 0, body.length)
+                    .validateShallow()
+                    .end();
             return LazyJsonValue.skipBlanks(body, end, body.length) == body.length;
         } catch (SynapException e) {
             return false;
@@ -44,7 +45,7 @@ final class GelfHttpProtocol implements IngestProtocol {
 
     private static void read(byte[] body, int from, int to, LogIngestBatch ingestBatch) {
         for (int position = LazyJsonValue.skipBlanks(body, from, to); position < to; ) {
-            LazyJsonValue value = LazyJsonValue.first(body, position, to);
+            LazyJsonValue value = LazyJsonValue.parseFirstValue(body, position, to);
             for (LazyJsonValue message : value.isArray() ? value.elements() : List.of(value)) {
                 ingestBatch.read(() -> GelfDecoder.decode(message));
             }

@@ -17,7 +17,7 @@ final class JsonProtobufReader implements ProtobufFieldReader {
     private String name = "";
 
     JsonProtobufReader(LazyJsonValue object) {
-        this.object = object.asObject();
+        this.object = object.requireObject();
     }
 
     @Override
@@ -58,7 +58,7 @@ final class JsonProtobufReader implements ProtobufFieldReader {
 
     @Override
     public long integer() {
-        return value().integer();
+        return value().longValue();
     }
 
     @Override

@@ -22,7 +22,7 @@ final class KubernetesMetadata {
     }
 
     private static boolean readValid(LazyJsonValue document, LogAttributeCollector attributes) {
-        LazyJsonValue kubernetes = document.member("kubernetes");
+        LazyJsonValue kubernetes = document.findNonNullMember("kubernetes");
         if (kubernetes == null || !kubernetes.isObject()) {
             return false;
         }
@@ -38,7 +38,7 @@ final class KubernetesMetadata {
                 default -> {}
             }
         }
-        if (document.member("app") == null) {
+        if (document.findNonNullMember("app") == null) {
             attributes.put("app", app.isEmpty() ? attributes.get("k8s.container.name") : app);
         }
         return !attributes.get("k8s.pod.name").isEmpty();
@@ -50,7 +50,7 @@ final class KubernetesMetadata {
 
     private static String firstStringMember(LazyJsonValue object, List<String> names) {
         for (String name : names) {
-            LazyJsonValue value = object.isObject() ? object.member(name) : null;
+            LazyJsonValue value = object.isObject() ? object.findNonNullMember(name) : null;
             if (value != null && value.isString()) {
                 return value.text();
             }

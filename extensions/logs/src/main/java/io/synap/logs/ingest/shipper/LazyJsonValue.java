@@ -29,20 +29,20 @@ public final class LazyJsonValue {
         this.from = skipBlanks(bytes, start, limit);
         this.name = name;
         if (from == limit) {
-            throw expected("a value", from);
+            throw syntaxError("a value", from);
         }
         this.to =
-                isString() ? stringEnd(from, limit) : isObject() || isArray() ? bracketsEnd(limit) : literalEnd(limit);
+                isString() ? stringEnd(from, limit) : isObject() || isArray() ? containerEnd(limit) : literalEnd(limit);
     }
 
     /** The first value in a range. */
-    public static LazyJsonValue first(byte[] bytes, int from, int to) {
+    public static LazyJsonValue parseFirstValue(byte[] bytes, int from, int to) {
         return new LazyJsonValue(bytes, from, to, "");
     }
 
     /** The only value in a range, which must be an object. */
-    public static LazyJsonValue object(byte[] bytes, int from, int to) {
-        LazyJsonValue value = first(bytes, from, to);
+    public static LazyJsonValue parseSingleObject(byte[] bytes, int from, int to) {
+        LazyJsonValue value = parseFirstValue(bytes, from, to);
         if (!value.isObject() || skipBlanks(bytes, value.to, to) < to) {
             throw malformed("one JSON object is expected");
         }
@@ -106,15 +106,15 @@ public final class LazyJsonValue {
         return bytes[from] == 'n';
     }
 
-    LazyJsonValue asObject() {
+    LazyJsonValue requireObject() {
         if (!isObject()) {
-            throw expected("an object", from);
+            throw syntaxError("an object", from);
         }
         return this;
     }
 
     public Iterable<LazyJsonValue> members() {
-        return asObject()::children;
+        return requireObject()::children;
     }
 
     /** Checks that this value is an object or array, and validates the syntax of its direct children. */
@@ -125,7 +125,7 @@ public final class LazyJsonValue {
 
     public Iterable<LazyJsonValue> elements() {
         if (!isArray()) {
-            throw expected("an array", from);
+            throw syntaxError("an array", from);
         }
         return this::children;
     }
@@ -150,7 +150,7 @@ public final class LazyJsonValue {
 
     /** Returns the first non-null member with this name, or null. */
     @Nullable
-    public LazyJsonValue member(String memberName) {
+    public LazyJsonValue findNonNullMember(String memberName) {
         for (LazyJsonValue member : members()) {
             if (member.name.equals(memberName) && !member.isNull()) {
                 return member;
@@ -168,7 +168,7 @@ public final class LazyJsonValue {
             return null;
         }
         if (previous != null && bytes[position++] != ',') {
-            throw expected("a comma", position - 1);
+            throw syntaxError("a comma", position - 1);
         }
         if (isArray()) {
             return new LazyJsonValue(bytes, position, end, "");
@@ -176,26 +176,26 @@ public final class LazyJsonValue {
         LazyJsonValue key = new LazyJsonValue(bytes, position, end, "");
         int colon = skipBlanks(bytes, key.to, end);
         if (!key.isString() || bytes[colon] != ':') {
-            throw expected("a name and a colon", key.from);
+            throw syntaxError("a name and a colon", key.from);
         }
         return new LazyJsonValue(bytes, colon + 1, end, key.text());
     }
 
     /** The content of a string, or any other value as JSON on one line; at most {@link IngestTextDecoder#BYTES_MAX} bytes of it. */
     public String text() {
-        return isString() ? unescape(IngestTextDecoder.decode(bytes, from + 1, to - 1)) : compact();
+        return isString() ? unescape(IngestTextDecoder.decode(bytes, from + 1, to - 1)) : toCompactJson();
     }
 
     /** Parses a number or a numeric string. */
     public double doubleValue() {
         String text = text();
         if (!NUMBER.matcher(text).matches()) {
-            throw expected("a number", from);
+            throw syntaxError("a number", from);
         }
         return Double.parseDouble(text);
     }
 
-    long integer() {
+    long longValue() {
         String text = text();
         // Parse plain integers exactly, because a double would round nanosecond timestamps. Up to 19 digits always fit
         // an unsigned long.
@@ -213,7 +213,7 @@ public final class LazyJsonValue {
         return position > start && position == text.length();
     }
 
-    private String compact() {
+    private String toCompactJson() {
         byte[] output = new byte[Math.min(to - from, IngestTextDecoder.BYTES_MAX)];
         int length = 0;
         for (int position = from; position < to && length < output.length; ) {
@@ -271,10 +271,10 @@ public final class LazyJsonValue {
                 position++;
             }
         }
-        throw expected("the end of the string", quote);
+        throw syntaxError("the end of the string", quote);
     }
 
-    private int bracketsEnd(int limit) {
+    private int containerEnd(int limit) {
         int depth = 0;
         for (int position = from; position < limit; position++) {
             switch (bytes[position]) {
@@ -288,7 +288,7 @@ public final class LazyJsonValue {
                 default -> {}
             }
         }
-        throw expected("the end of the value", from);
+        throw syntaxError("the end of the value", from);
     }
 
     private int literalEnd(int limit) {
@@ -302,12 +302,12 @@ public final class LazyJsonValue {
                 && !literal.equals("true")
                 && !literal.equals("false")
                 && !NUMBER.matcher(literal).matches()) {
-            throw expected("a value", from);
+            throw syntaxError("a value", from);
         }
         return position;
     }
 
-    private static SynapException expected(String description, int position) {
+    private static SynapException syntaxError(String description, int position) {
         return malformed("JSON: expected " + description + " at byte " + position);
     }
 }

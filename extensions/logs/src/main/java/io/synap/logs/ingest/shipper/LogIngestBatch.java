@@ -90,13 +90,13 @@ public final class LogIngestBatch {
     void reject(String reason) {
         requireCapacity();
         if (reasons.size() < REASONS_MAX) {
-            reasons.add(new Reason(ingester.pendingLines() + rejected, reason));
+            reasons.add(new Reason(ingester.uncommittedLineCount() + rejected, reason));
         }
         rejected++;
     }
 
     private void requireCapacity() {
-        if (ingester.pendingLines() + rejected == LINES_MAX || groups > GROUPS_MAX) {
+        if (ingester.uncommittedLineCount() + rejected == LINES_MAX || groups > GROUPS_MAX) {
             throw new SynapException(
                     ErrorCode.BODY_TOO_LARGE,
                     "the request has too many lines; send at most " + LINES_MAX + " at a time");
@@ -116,8 +116,8 @@ public final class LogIngestBatch {
     /** Returns when the lines are on disk. */
     Receipt commit() {
         ingester.countProblem(IngestProblem.REJECTED, rejected);
-        Receipt receipt =
-                new Receipt(ingester.pendingLines(), rejected, ingester.problemCount(IngestProblem.CUT), reasons);
+        Receipt receipt = new Receipt(
+                ingester.uncommittedLineCount(), rejected, ingester.problemCount(IngestProblem.CUT), reasons);
         ingester.commit("", /* last= */ false);
         return receipt;
     }

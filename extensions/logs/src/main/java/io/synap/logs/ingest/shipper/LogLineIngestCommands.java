@@ -115,7 +115,7 @@ public final class LogLineIngestCommands {
 
     /** Returns the request's project and creates it if it is missing, because log shippers cannot create projects. */
     public String resolveProject(ExtensionRequest request) {
-        String id = request.namedProject().isEmpty() ? DEFAULT_PROJECT : request.namedProject();
+        String id = request.projectOrTenantHeader().isEmpty() ? DEFAULT_PROJECT : request.projectOrTenantHeader();
         request.caller().require(Permission.WRITE, id);
         store.ensureProject(id, request.caller().hasPermission(Permission.CONFIGURE, id));
         return id;
@@ -135,7 +135,7 @@ public final class LogLineIngestCommands {
         LogIngester ingester = new LogIngester(store, project, source, protocol);
         boolean mayWait = waiters.tryAcquire();
         try {
-            ingester.requireCapacity(mayWait ? CAPACITY_WAIT : Duration.ZERO);
+            ingester.awaitBacklogCapacity(mayWait ? CAPACITY_WAIT : Duration.ZERO);
         } finally {
             waiters.release(mayWait ? 1 : 0);
         }

@@ -49,7 +49,7 @@ final class LokiPushProtocol implements IngestProtocol {
             ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         byte[] body = payload.bytes();
         if (isJson(IngestTextDecoder.contentType(request), body)) {
-            readJson(LazyJsonValue.object(body, 0, body.length), ingestBatch);
+            readJson(LazyJsonValue.parseSingleObject(body, 0, body.length), ingestBatch);
         } else {
             byte[] message = SnappyDecompressor.decompress(body, payload);
             for (ProtobufFieldReader push = new BinaryProtobufReader(message, 0, message.length); push.next(); ) {
@@ -77,7 +77,7 @@ final class LokiPushProtocol implements IngestProtocol {
     }
 
     private static void readJson(LazyJsonValue push, LogIngestBatch ingestBatch) {
-        LazyJsonValue streams = push.member("streams");
+        LazyJsonValue streams = push.findNonNullMember("streams");
         if (streams == null) {
             throw malformed("the body has no streams");
         }
@@ -87,8 +87,8 @@ final class LokiPushProtocol implements IngestProtocol {
     }
 
     private static void readJsonStream(LazyJsonValue json, LogIngestBatch ingestBatch) {
-        LazyJsonValue labels = json.member("stream");
-        LazyJsonValue values = json.member("values");
+        LazyJsonValue labels = json.findNonNullMember("stream");
+        LazyJsonValue values = json.findNonNullMember("values");
         if (values == null) {
             throw malformed("a stream has no values");
         }

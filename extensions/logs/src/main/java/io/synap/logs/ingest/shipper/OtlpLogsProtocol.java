@@ -24,8 +24,8 @@ import java.util.Set;
  */
 public final class OtlpLogsProtocol implements IngestProtocol {
     private static final int WIRE_TYPE_LENGTH_DELIMITED = 2;
-    private static final String PROTOBUF = "application/x-protobuf";
-    private static final String JSON = "application/json";
+    private static final String PROTOBUF_CONTENT_TYPE = "application/x-protobuf";
+    private static final String JSON_CONTENT_TYPE = "application/json";
     private static final String SEVERITY_PREFIX = "SEVERITY_NUMBER_";
     /** Each level covers four consecutive severity numbers, starting at 1. */
     private static final List<String> LEVELS = List.of("trace", "debug", "info", "warn", "error", "fatal");
@@ -71,7 +71,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
             ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         ProtobufFieldReader export = exportRequestReader(request, payload.bytes());
         while (export.find(1, "resourceLogs")) {
-            ingestBatch.readGroup(() -> readResource(export.message(), ingestBatch));
+            ingestBatch.readGroup(() -> ingestResourceLogs(export.message(), ingestBatch));
         }
         LogIngestBatch.Receipt receipt = ingestBatch.commit();
         String message = receipt.rejected() > 0
@@ -87,10 +87,11 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     public static ProtobufFieldReader exportRequestReader(ExtensionRequest request, byte[] body) {
         if (!isJson(request) && !IngestTextDecoder.contentType(request).contains("protobuf")) {
             throw new SynapException(
-                    ErrorCode.UNSUPPORTED_MEDIA_TYPE, "the Content-Type must be " + PROTOBUF + " or " + JSON);
+                    ErrorCode.UNSUPPORTED_MEDIA_TYPE,
+                    "the Content-Type must be " + PROTOBUF_CONTENT_TYPE + " or " + JSON_CONTENT_TYPE);
         }
         return isJson(request)
-                ? new JsonProtobufReader(LazyJsonValue.object(body, 0, body.length))
+                ? new JsonProtobufReader(LazyJsonValue.parseSingleObject(body, 0, body.length))
                 : new BinaryProtobufReader(body, 0, body.length);
     }
 
@@ -109,14 +110,14 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         return resource;
     }
 
-    private static void readResource(ProtobufFieldReader logs, LogIngestBatch ingestBatch) {
+    private static void ingestResourceLogs(ProtobufFieldReader logs, LogIngestBatch ingestBatch) {
         LogAttributeCollector resource = readResourceAttributes(logs);
         for (ProtobufFieldReader scopes = logs.fromStart(); scopes.find(2, "scopeLogs"); ) {
-            ingestBatch.readGroup(() -> readScope(scopes.message(), resource, ingestBatch));
+            ingestBatch.readGroup(() -> ingestScopeLogs(scopes.message(), resource, ingestBatch));
         }
     }
 
-    private static void readScope(
+    private static void ingestScopeLogs(
             ProtobufFieldReader logs, LogAttributeCollector resource, LogIngestBatch ingestBatch) {
         LogAttributeCollector scope = new LogAttributeCollector();
         if (logs.find(1, "scope")) {
@@ -151,7 +152,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
             } else if (record.is(11, "observedTimeUnixNano")) {
                 observedNanos = record.integer();
             } else if (record.is(2, "severityNumber")) {
-                attributes.put("level", level(record.enumValue()));
+                attributes.put("level", levelOfSeverity(record.enumValue()));
             } else if (record.is(3, "severityText")) {
                 severityText = record.text();
             } else if (record.is(5, "body")) {
@@ -159,9 +160,9 @@ public final class OtlpLogsProtocol implements IngestProtocol {
             } else if (record.is(6, "attributes")) {
                 OtlpAnyValue.put(record.message(), recordAttributes);
             } else if (record.is(9, "traceId")) {
-                attributes.put("trace_id", normalizeId(record.hex()));
+                attributes.put("trace_id", emptyIfAllZeros(record.hex()));
             } else if (record.is(10, "spanId")) {
-                attributes.put("span_id", normalizeId(record.hex()));
+                attributes.put("span_id", emptyIfAllZeros(record.hex()));
             } else if (record.is(12, "eventName")) {
                 attributes.put("event.name", record.text());
             }
@@ -185,7 +186,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     }
 
     /** Maps a severity number or enum name to a log level; empty if the severity is unspecified. */
-    private static String level(String severity) {
+    private static String levelOfSeverity(String severity) {
         if (severity.matches("[1-9]|1[0-9]|2[0-4]")) {
             return LEVELS.get((Integer.parseInt(severity) - 1) / 4);
         }
@@ -194,7 +195,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     }
 
     /** Returns an empty string for an all-zero trace or span id, which OTLP defines as invalid. */
-    public static String normalizeId(String hex) {
+    public static String emptyIfAllZeros(String hex) {
         return hex.replace("0", "").isEmpty() ? "" : hex;
     }
 
@@ -204,13 +205,15 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         if (isJson(request)) {
             Object partial = Map.of(rejectedFieldName, Long.toString(rejected), "errorMessage", message);
             return IngestProtocol.reply(
-                    200, JSON, SnakeCaseJson.write(message.isEmpty() ? Map.of() : Map.of("partialSuccess", partial)));
+                    200,
+                    JSON_CONTENT_TYPE,
+                    SnakeCaseJson.write(message.isEmpty() ? Map.of() : Map.of("partialSuccess", partial)));
         }
         ByteArrayOutputStream response = new ByteArrayOutputStream();
         if (!message.isEmpty()) {
-            writeBytes(1, encodeNumberAndText(rejected, message), response);
+            writeLengthDelimitedField(1, encodeNumberAndText(rejected, message), response);
         }
-        return IngestProtocol.reply(200, PROTOBUF, response.toByteArray());
+        return IngestProtocol.reply(200, PROTOBUF_CONTENT_TYPE, response.toByteArray());
     }
 
     /** The body is a {@code google.rpc.Status}. */
@@ -225,8 +228,9 @@ public final class OtlpLogsProtocol implements IngestProtocol {
             default -> 3; // INVALID_ARGUMENT
         };
         return IngestTextDecoder.contentType(request).contains("protobuf")
-                ? IngestProtocol.reply(status, PROTOBUF, encodeNumberAndText(rpcCode, message))
-                : IngestProtocol.reply(status, JSON, SnakeCaseJson.write(Map.of("code", rpcCode, "message", message)));
+                ? IngestProtocol.reply(status, PROTOBUF_CONTENT_TYPE, encodeNumberAndText(rpcCode, message))
+                : IngestProtocol.reply(
+                        status, JSON_CONTENT_TYPE, SnakeCaseJson.write(Map.of("code", rpcCode, "message", message)));
     }
 
     /** A status and a partial success both have a number as field 1 and a text as field 2. */
@@ -235,11 +239,11 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         // The protobuf tag of field 1 with wire type 0 (varint).
         out.write(1 << 3);
         writeVarint(number, out);
-        writeBytes(2, text.getBytes(UTF_8), out);
+        writeLengthDelimitedField(2, text.getBytes(UTF_8), out);
         return out.toByteArray();
     }
 
-    private static void writeBytes(int field, byte[] bytes, ByteArrayOutputStream out) {
+    private static void writeLengthDelimitedField(int field, byte[] bytes, ByteArrayOutputStream out) {
         out.write(field << 3 | WIRE_TYPE_LENGTH_DELIMITED);
         writeVarint(bytes.length, out);
         out.writeBytes(bytes);

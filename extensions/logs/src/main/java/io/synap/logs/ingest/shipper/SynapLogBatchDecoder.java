@@ -104,8 +104,8 @@ final class SynapLogBatchDecoder {
         int position = start;
         try {
             while (position < bytes.length) {
-                LazyJsonValue value =
-                        LazyJsonValue.first(bytes, position, bytes.length).validateShallow();
+                LazyJsonValue value = LazyJsonValue.parseFirstValue(bytes, position, bytes.length)
+                        .validateShallow();
                 int next = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
                 if (position == start && next < bytes.length) {
                     int lineEnd = LazyJsonValue.lineEnd(bytes, start);
@@ -127,7 +127,7 @@ final class SynapLogBatchDecoder {
 
     private static void readJson(byte[] bytes, LogIngestBatch ingestBatch) throws IOException {
         for (int position = 0; position < bytes.length; ) {
-            LazyJsonValue value = LazyJsonValue.first(bytes, position, bytes.length);
+            LazyJsonValue value = LazyJsonValue.parseFirstValue(bytes, position, bytes.length);
             int from = value.end() - value.length();
             LazyJsonValue lines = value.isArray() ? value : linesOf(value);
             if (lines.isArray()) {

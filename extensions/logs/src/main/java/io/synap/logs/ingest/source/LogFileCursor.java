@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * extracts.
  *
  * @param offset the offset of the first unread byte
- * @param head the checksum of the first {@link #CHECKED_BYTES} read
- * @param tail the checksum of the last {@link #CHECKED_BYTES} read
+ * @param head the checksum of the first {@link #CHECKSUM_WINDOW_BYTES} read
+ * @param tail the checksum of the last {@link #CHECKSUM_WINDOW_BYTES} read
  * @param skipping whether the offset is inside an overlong line whose remainder is discarded
  * @param encoding the charset name; empty if nothing has been read
  * @param export the saved {@link ExportSplitter} state; null for a line-oriented log
@@ -33,7 +33,7 @@ record LogFileCursor(
         @Nullable String export) {
     static final LogFileCursor START = new LogFileCursor(
             /* offset= */ 0, /* head= */ 0, /* tail= */ 0, /* skipping= */ false, "", /* export= */ null);
-    static final int CHECKED_BYTES = 512;
+    static final int CHECKSUM_WINDOW_BYTES = 512;
 
     /** The most lines per commit. */
     static final int LINES_MAX = 50_000;
@@ -47,19 +47,19 @@ record LogFileCursor(
 
     /** The offset at which the next chunk must start to include the bytes that {@link #tail} covers. */
     long chunkStart() {
-        return Math.max(0, offset - CHECKED_BYTES);
+        return Math.max(0, offset - CHECKSUM_WINDOW_BYTES);
     }
 
     /** Whether nothing or only NUL bytes have been read. Such a cursor cannot identify a log. */
-    boolean isBlank() {
-        int length = (int) Math.min(offset, CHECKED_BYTES);
+    boolean hasReadNoContent() {
+        int length = (int) Math.min(offset, CHECKSUM_WINDOW_BYTES);
         return head == tail && head == checksum(ByteBuffer.allocate(length), 0, length);
     }
 
     /** Whether the first bytes of a log match the head checksum. */
-    boolean matchesHead(ByteBuffer start) {
-        int length = (int) Math.min(offset, CHECKED_BYTES);
-        return start.limit() >= length && checksum(start, 0, length) == head;
+    boolean matchesHead(ByteBuffer headBytes) {
+        int length = (int) Math.min(offset, CHECKSUM_WINDOW_BYTES);
+        return headBytes.limit() >= length && checksum(headBytes, 0, length) == head;
     }
 
     /** @param chunkOffset the offset of the chunk in its log, at most {@link #chunkStart} */
@@ -73,7 +73,7 @@ record LogFileCursor(
      *
      * @param isFinal whether the log ends with this chunk, so that its last line needs no line feed
      */
-    LogFileCursor read(ByteBuffer chunk, long chunkOffset, boolean isFinal, LineConsumer consumer) {
+    LogFileCursor consumeLines(ByteBuffer chunk, long chunkOffset, boolean isFinal, LineConsumer consumer) {
         byte[] bytes = chunk.array();
         Charset charset = offset == 0 ? LogLineReader.charsetOf(bytes, chunk.limit()) : Charset.forName(encoding);
         EncodedText text = new EncodedText(bytes, chunk.limit(), charset, isFinal);
@@ -82,7 +82,7 @@ record LogFileCursor(
                 : needsFormatDetection(bytes, chunkOffset) ? ExportSplitter.detect(text) : null;
         if (splitter != null) {
             splitter.open(text, (int) (offset - chunkOffset));
-            return readExport(splitter, chunk, chunkOffset, charset, consumer);
+            return consumeExportEntries(splitter, chunk, chunkOffset, charset, consumer);
         }
         byte[] lineFeed = "\n".getBytes(charset);
         // The scan advances in code units as wide as a line feed: one byte, or two in UTF-16. Ignore an incomplete last
@@ -139,7 +139,7 @@ record LogFileCursor(
      * Reads the entries of a JSON or CSV export. The cursor stops before the closing brackets, because a writer
      * overwrites them to append an entry.
      */
-    private LogFileCursor readExport(
+    private LogFileCursor consumeExportEntries(
             ExportSplitter splitter, ByteBuffer chunk, long chunkOffset, Charset charset, LineConsumer consumer) {
         int position = splitter.offset();
         String splitterState = export;
@@ -172,8 +172,8 @@ record LogFileCursor(
                 ? this
                 : new LogFileCursor(
                         chunkOffset + position,
-                        chunkOffset == 0 ? checksum(chunk, 0, Math.min(position, CHECKED_BYTES)) : head,
-                        checksum(chunk, Math.max(0, position - CHECKED_BYTES), position),
+                        chunkOffset == 0 ? checksum(chunk, 0, Math.min(position, CHECKSUM_WINDOW_BYTES)) : head,
+                        checksum(chunk, Math.max(0, position - CHECKSUM_WINDOW_BYTES), position),
                         isSkipping,
                         charset.name(),
                         splitterState);
@@ -182,33 +182,33 @@ record LogFileCursor(
     /**
      * Returns the cursor after the last complete line of a log.
      *
-     * @param start the first bytes of the log
-     * @param last the last bytes of the log
-     * @param chunkOffset the offset of {@code last} in the log; even, so that UTF-16 stays aligned
+     * @param headBytes the first bytes of the log
+     * @param tailBytes the last bytes of the log
+     * @param chunkOffset the offset of {@code tailBytes} in the log; even, so that UTF-16 stays aligned
      */
-    static LogFileCursor atEnd(ByteBuffer start, ByteBuffer last, long chunkOffset) {
-        Charset charset = LogLineReader.charsetOf(start.array(), start.limit());
+    static LogFileCursor afterLastCompleteLine(ByteBuffer headBytes, ByteBuffer tailBytes, long chunkOffset) {
+        Charset charset = LogLineReader.charsetOf(headBytes.array(), headBytes.limit());
         // A chunk from the middle of the log can start inside a line. Use its first bytes as the tail checksum, and
         // skip to the next line feed.
-        int first = chunkOffset == 0 ? 0 : CHECKED_BYTES;
+        int first = chunkOffset == 0 ? 0 : CHECKSUM_WINDOW_BYTES;
         LogFileCursor cursor = chunkOffset == 0
                 ? START
                 : new LogFileCursor(
                         chunkOffset + first,
-                        checksum(start, 0, CHECKED_BYTES),
-                        checksum(last, 0, first),
+                        checksum(headBytes, 0, CHECKSUM_WINDOW_BYTES),
+                        checksum(tailBytes, 0, first),
                         /* skipping= */ true,
                         charset.name(),
                         null);
         // Discard lines until the cursor stops advancing.
         for (LogFileCursor previous = null; !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.read(last, chunkOffset, /* isFinal= */ false, (text, isTruncated) -> {});
+            cursor = cursor.consumeLines(tailBytes, chunkOffset, /* isFinal= */ false, (text, isTruncated) -> {});
         }
         ExportSplitter splitter = chunkOffset == 0
                 ? null
                 : ExportSplitter.detect(
-                        new EncodedText(start.array(), start.limit(), charset, /* isLastChunk= */ false));
+                        new EncodedText(headBytes.array(), headBytes.limit(), charset, /* isLastChunk= */ false));
         return splitter == null
                 ? cursor
                 : new LogFileCursor(

@@ -66,11 +66,11 @@ final class LogFileFinder {
         }
 
         ByteBuffer readHead() throws IOException {
-            return read(0, LogFileCursor.CHECKED_BYTES);
+            return read(0, LogFileCursor.CHECKSUM_WINDOW_BYTES);
         }
 
         /** Whether this file matches the cursor's head and tail checksums. */
-        boolean matches(LogFileCursor cursor) throws IOException {
+        boolean matchesChecksums(LogFileCursor cursor) throws IOException {
             return cursor.matchesHead(readHead())
                     && cursor.matchesTail(read(cursor.chunkStart(), cursor.offset()), cursor.chunkStart());
         }
@@ -78,19 +78,20 @@ final class LogFileFinder {
         /** Whether the other file has the first and the last bytes of this one, at the same offsets. */
         boolean isPrefixOf(OpenFile other) throws IOException {
             long size = channel.size();
-            long from = Math.max(0, size - LogFileCursor.CHECKED_BYTES);
+            long from = Math.max(0, size - LogFileCursor.CHECKSUM_WINDOW_BYTES);
             return readHead().equals(other.readHead()) && read(from, size).equals(other.read(from, size));
         }
 
         LogFileCursor endCursor() throws IOException {
             long size = channel.size();
             // Read enough to contain the last complete line, from an even offset so that UTF-16 stays aligned.
-            long base = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~1;
+            long tailOffset = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~1;
             ByteBuffer start = read(0, LogLineReader.LINE_BYTES_MAX);
-            ByteBuffer last = read(base, size);
+            ByteBuffer last = read(tailOffset, size);
             // Short reads mean that the file was truncated meanwhile, so start from its beginning.
-            boolean isTruncated = base > 0 && Math.min(start.limit(), last.limit()) < LogFileCursor.CHECKED_BYTES;
-            return isTruncated ? LogFileCursor.START : LogFileCursor.atEnd(start, last, base);
+            boolean isTruncated =
+                    tailOffset > 0 && Math.min(start.limit(), last.limit()) < LogFileCursor.CHECKSUM_WINDOW_BYTES;
+            return isTruncated ? LogFileCursor.START : LogFileCursor.afterLastCompleteLine(start, last, tailOffset);
         }
 
         @Override
@@ -106,13 +107,13 @@ final class LogFileFinder {
     }
 
     private final Path path;
-    private final @Nullable PathMatcher pattern;
+    private final @Nullable PathMatcher globMatcher;
     private final LogSourceAllowlist allowlist;
     private final LogSourceTransport transport;
 
     LogFileFinder(Path path, LogSourceAllowlist allowlist, LogSourceTransport transport) {
         this.path = path;
-        this.pattern = patternOf(path);
+        this.globMatcher = globMatcherOrNull(path);
         this.allowlist = allowlist;
         this.transport = transport;
     }
@@ -122,13 +123,13 @@ final class LogFileFinder {
      *
      * @throws IllegalArgumentException if the pattern is malformed
      */
-    static @Nullable PathMatcher patternOf(Path path) {
+    static @Nullable PathMatcher globMatcherOrNull(Path path) {
         String name = path.getFileName().toString();
         return WILDCARD.matcher(name).find() ? path.getFileSystem().getPathMatcher("glob:" + name) : null;
     }
 
-    boolean hasPattern() {
-        return pattern != null;
+    boolean hasGlob() {
+        return globMatcher != null;
     }
 
     String name() {
@@ -139,12 +140,12 @@ final class LogFileFinder {
      * Lists the files that match the source's name or glob, oldest first. Returns at most the newest {@link #FILES_MAX}
      * + 1, so that the caller can detect that the limit is exceeded.
      */
-    List<FileInfo> listCurrent() throws IOException {
-        return pattern == null
+    List<FileInfo> listMatchingFiles() throws IOException {
+        return globMatcher == null
                 ? stat(path).stream().toList()
-                : list(
+                : listNewestSiblings(
                         path,
-                        pattern::matches,
+                        globMatcher::matches,
                         info -> info.regular() && !info.name().endsWith(".gz"));
     }
 
@@ -154,7 +155,8 @@ final class LogFileFinder {
 
     /** Finds a renamed file by its device and inode, in the directory of its former name. */
     List<FileInfo> findRenamed(String name, String key) throws IOException {
-        return list(resolveLinks(name), any -> true, info -> info.key().equals(key));
+        return listNewestSiblings(
+                resolveLinks(name), any -> true, info -> info.key().equals(key));
     }
 
     /** Files such as {@code app.log.1}, {@code app.log-20260131} and {@code app-2026-01-31.0.log} that have changed after this time. */
@@ -165,7 +167,7 @@ final class LogFileFinder {
         Pattern names = Pattern.compile(
                 Pattern.quote(fileName) + "[._-]\\d[\\d._T-]*|" + Pattern.quote(fileName.substring(0, dot))
                         + "[._-]\\d{4}-?\\d\\d-?\\d\\d[\\d._T-]*" + Pattern.quote(fileName.substring(dot)));
-        return list(
+        return listNewestSiblings(
                 target,
                 other -> names.matcher(other.toString()).matches(),
                 info -> info.regular() && info.modified().toMillis() > afterMillis);
@@ -182,7 +184,7 @@ final class LogFileFinder {
     }
 
     /** Lists the newest matching files in the directory of {@code sibling}, oldest first. */
-    private static List<FileInfo> list(Path sibling, Predicate<Path> names, Predicate<FileInfo> filter)
+    private static List<FileInfo> listNewestSiblings(Path sibling, Predicate<Path> names, Predicate<FileInfo> filter)
             throws IOException {
         Comparator<FileInfo> byAge =
                 Comparator.comparing(FileInfo::modified).thenComparing(FileInfo::path, Comparator.reverseOrder());
@@ -258,17 +260,18 @@ final class LogFileFinder {
         }
         try (DirectoryStream<Path> directory = Files.newDirectoryStream(folder)) {
             return directory instanceof SecureDirectoryStream<Path> secure
-                    ? openBelow(secure, folder.relativize(file))
+                    ? openRelativeWithoutLinks(secure, folder.relativize(file))
                     : FileChannel.open(file, READ_NO_LINK);
         }
     }
 
-    private static FileChannel openBelow(SecureDirectoryStream<Path> folder, Path rest) throws IOException {
+    private static FileChannel openRelativeWithoutLinks(SecureDirectoryStream<Path> folder, Path rest)
+            throws IOException {
         if (rest.getNameCount() == 1) {
             return (FileChannel) folder.newByteChannel(rest, READ_NO_LINK);
         }
         try (SecureDirectoryStream<Path> next = folder.newDirectoryStream(rest.getName(0), LinkOption.NOFOLLOW_LINKS)) {
-            return openBelow(next, rest.subpath(1, rest.getNameCount()));
+            return openRelativeWithoutLinks(next, rest.subpath(1, rest.getNameCount()));
         }
     }
 

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * positions in all files, and after any failure the tailer resumes from the stored positions. Confined to one thread at
  * a time.
  *
- * <p>A file is identified by its key (device and inode) and by the content checksums in its cursor. A blank cursor has
- * read no content, so it cannot identify a file.
+ * <p>A file is identified by its key (device and inode) and by the content checksums in its cursor. A cursor that has
+ * read no content cannot identify a file.
  */
 final class LogFileTailer implements LogSourceReader {
     /**
@@ -48,8 +48,8 @@ final class LogFileTailer implements LogSourceReader {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogFileTailer.class);
     private static final int CHUNK_BYTES = 1 << 20;
-    private static final long PAUSE_MILLIS_MIN = 100;
-    private static final long PAUSE_MILLIS_MAX = 1_000;
+    private static final long POLL_INTERVAL_MILLIS_MIN = 100;
+    private static final long POLL_INTERVAL_MILLIS_MAX = 1_000;
     private static final short GZIP_MAGIC = 0x1f8b;
 
     /** @param name the file's name before rotation */
@@ -104,7 +104,7 @@ final class LogFileTailer implements LogSourceReader {
     /** The files' state at the last complete read; null if there is work left. */
     private @Nullable List<FileInfo> idleListing;
 
-    private long pauseMillis = PAUSE_MILLIS_MIN;
+    private long pollIntervalMillis = POLL_INTERVAL_MILLIS_MIN;
     private LogSourceStatus status = LogSourceStatus.RUNNING;
 
     /**
@@ -126,8 +126,8 @@ final class LogFileTailer implements LogSourceReader {
         this.readPermits = heapBudget.fileReadPermits;
         this.clock = clock;
         this.runningSourceCount = runningSourceCount;
-        var _ = withReadPermit(() -> {
-            resume();
+        var _ = runWithPermitClosingOnFailure(() -> {
+            restoreOrInitializePositions();
             return 0;
         });
     }
@@ -140,7 +140,7 @@ final class LogFileTailer implements LogSourceReader {
      * Runs the work under the limit on concurrent file reads. A failure closes all files, so that the next poll resumes
      * from the stored positions.
      */
-    private long withReadPermit(Work work) throws IOException {
+    private long runWithPermitClosingOnFailure(Work work) throws IOException {
         readPermits.acquireUninterruptibly();
         try {
             return work.run();
@@ -155,28 +155,29 @@ final class LogFileTailer implements LogSourceReader {
     /** Polls the files once, and returns the milliseconds until the next poll. */
     @Override
     public long step() throws IOException {
-        if (idleListing != null && idleListing.equals(finder.listCurrent())) {
-            return increasePause();
+        if (idleListing != null && idleListing.equals(finder.listMatchingFiles())) {
+            return backOffPollInterval();
         }
-        return withReadPermit(this::poll);
+        return runWithPermitClosingOnFailure(this::poll);
     }
 
-    private long increasePause() {
+    private long backOffPollInterval() {
         // Back off by an eighth per idle poll. With many sources the cap grows to one millisecond per source, which
         // limits all idle sources together to about 1,000 polls per second.
-        pauseMillis =
-                Math.min(Math.max(PAUSE_MILLIS_MAX, runningSourceCount.getAsLong()), pauseMillis + pauseMillis / 8);
-        return pauseMillis;
+        pollIntervalMillis = Math.min(
+                Math.max(POLL_INTERVAL_MILLIS_MAX, runningSourceCount.getAsLong()),
+                pollIntervalMillis + pollIntervalMillis / 8);
+        return pollIntervalMillis;
     }
 
     private long poll() throws IOException {
         if (committedPosition == null) {
-            resume();
+            restoreOrInitializePositions();
         }
         idleListing = null;
-        List<FileInfo> listing = finder.listCurrent();
-        List<FileInfo> current = newest(listing);
-        String awaited = finder.hasPattern() ? "a file that matches the pattern" : "the file, which does not exist";
+        List<FileInfo> listing = finder.listMatchingFiles();
+        List<FileInfo> current = limitToNewestFiles(listing);
+        String awaited = finder.hasGlob() ? "a file that matches the pattern" : "the file, which does not exist";
         status = current.isEmpty() ? LogSourceStatus.running("it waits for " + awaited) : LogSourceStatus.RUNNING;
         if (listing.size() > current.size()) {
             status = LogSourceStatus.running(
@@ -185,13 +186,13 @@ final class LogFileTailer implements LogSourceReader {
         for (TailedFile tailed : List.copyOf(files)) {
             // A checksum mismatch means that the file was truncated or overwritten. Look for a copy with the unread
             // rest.
-            if (!tailed.file.matches(tailed.cursor)) {
+            if (!tailed.file.matchesChecksums(tailed.cursor)) {
                 int insertIndex = files.indexOf(tailed);
                 files.remove(insertIndex).file.close();
                 reopenAtPosition(tailed.filePosition(), insertIndex);
             }
         }
-        detectRotations(current);
+        markAndTailRotatedFiles(current);
         for (FileInfo info : current) {
             startTailing(info, LogFileCursor.START);
         }
@@ -199,21 +200,22 @@ final class LogFileTailer implements LogSourceReader {
         LogSourceSink.Batch lines = sink.newBatch();
         if (lines.isBacklogFull()) {
             status = LogSourceStatus.BACKLOG_FULL;
-            return PAUSE_MILLIS_MAX / 2;
+            return POLL_INTERVAL_MILLIS_MAX / 2;
         }
-        boolean hasMore = read(lines);
-        commit(lines);
+        boolean hasMore = readChunksAndCloseFinishedFiles(lines);
+        commitIfPositionChanged(lines);
         idleListing =
                 hasMore || status.isFailing() || files.stream().anyMatch(tailed -> tailed.rotated) ? null : listing;
-        pauseMillis = Objects.equals(before, committedPosition) ? increasePause() : PAUSE_MILLIS_MIN;
-        return hasMore ? 0 : pauseMillis;
+        pollIntervalMillis =
+                Objects.equals(before, committedPosition) ? backOffPollInterval() : POLL_INTERVAL_MILLIS_MIN;
+        return hasMore ? 0 : pollIntervalMillis;
     }
 
-    private static List<FileInfo> newest(List<FileInfo> oldestFirst) {
+    private static List<FileInfo> limitToNewestFiles(List<FileInfo> oldestFirst) {
         return oldestFirst.subList(Math.max(0, oldestFirst.size() - LogFileFinder.FILES_MAX), oldestFirst.size());
     }
 
-    private void resume() throws IOException {
+    private void restoreOrInitializePositions() throws IOException {
         String stored = sink.position();
         if (stored.isEmpty()) {
             startFresh();
@@ -233,16 +235,16 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     private void startFresh() throws IOException {
-        List<FileInfo> current = newest(finder.listCurrent());
-        rotationWatermarkMillis = finder.hasPattern() ? clock.millis() : 0;
+        List<FileInfo> current = limitToNewestFiles(finder.listMatchingFiles());
+        rotationWatermarkMillis = finder.hasGlob() ? clock.millis() : 0;
         finder.listRotated(finder.name(), 0).forEach(this::advanceRotationWatermark);
         for (FileInfo info : current) {
             startTailing(info, null);
         }
-        if (status.isFailing() && !finder.hasPattern()) {
+        if (status.isFailing() && !finder.hasGlob()) {
             throw new IOException(status.reason());
         }
-        commit(sink.newBatch());
+        commitIfPositionChanged(sink.newBatch());
     }
 
     private void advanceRotationWatermark(FileInfo rotated) {
@@ -266,7 +268,7 @@ final class LogFileTailer implements LogSourceReader {
         // same content under the original name.
         var _ = isInPlace
                 || tryResumeIn(finder.findRenamed(filePosition.name(), filePosition.key()), filePosition, insertIndex)
-                || (!filePosition.cursor().isBlank()
+                || (!filePosition.cursor().hasReadNoContent()
                         && (tryResumeIn(finder.listRotated(filePosition.name(), 0), filePosition, insertIndex)
                                 || tryResumeIn(named, filePosition, insertIndex)));
     }
@@ -280,7 +282,7 @@ final class LogFileTailer implements LogSourceReader {
                             candidate,
                             insertIndex,
                             filePosition.name(),
-                            file -> file.matches(filePosition.cursor()) ? filePosition.cursor() : null)) {
+                            file -> file.matchesChecksums(filePosition.cursor()) ? filePosition.cursor() : null)) {
                 return true;
             }
         }
@@ -291,7 +293,7 @@ final class LogFileTailer implements LogSourceReader {
      * Marks rotated files, and picks up files that were written and rotated between two polls or while the source was
      * stopped.
      */
-    private void detectRotations(List<FileInfo> current) throws IOException {
+    private void markAndTailRotatedFiles(List<FileInfo> current) throws IOException {
         Set<String> keys = current.stream().map(FileInfo::key).collect(Collectors.toSet());
         for (TailedFile tailed : files) {
             boolean rotated = !keys.contains(tailed.file.key());
@@ -300,7 +302,7 @@ final class LogFileTailer implements LogSourceReader {
             }
             // A copytruncate rotation is undetectable while nothing has been read from the file, so always look for
             // copies then.
-            if (!tailed.rotated && (rotated || tailed.cursor.isBlank())) {
+            if (!tailed.rotated && (rotated || tailed.cursor.hasReadNoContent())) {
                 rotatedPositions.add(tailed.filePosition());
             }
             tailed.rotated = rotated;
@@ -314,7 +316,10 @@ final class LogFileTailer implements LogSourceReader {
                 if (!keys.contains(info.key())
                         && !isTailed(info)
                         && tryTailIfAllowed(
-                                info, insertIndex, name, file -> isCopy(file) ? null : LogFileCursor.START)) {
+                                info,
+                                insertIndex,
+                                name,
+                                file -> matchCopyAndConsumePosition(file) ? null : LogFileCursor.START)) {
                     files.get(insertIndex).rotated = true;
                 }
                 advanceRotationWatermark(info);
@@ -327,9 +332,10 @@ final class LogFileTailer implements LogSourceReader {
      * Whether the file is a copy of a tailed file. Comparing heads is not enough: all files of a program can start with
      * the same banner or a sparse hole.
      */
-    private boolean isCopy(OpenFile file) throws IOException {
+    private boolean matchCopyAndConsumePosition(OpenFile file) throws IOException {
         for (TailedFile tailed : files) {
-            if (file.isPrefixOf(tailed.file) || (!tailed.cursor.isBlank() && file.matches(tailed.cursor))) {
+            if (file.isPrefixOf(tailed.file)
+                    || (!tailed.cursor.hasReadNoContent() && file.matchesChecksums(tailed.cursor))) {
                 return true;
             }
         }
@@ -338,7 +344,7 @@ final class LogFileTailer implements LogSourceReader {
         // such copy, so a match removes it.
         ByteBuffer start = file.readHead();
         long size = file.channel().size();
-        return rotatedPositions.removeIf(filePosition -> !filePosition.cursor().isBlank()
+        return rotatedPositions.removeIf(filePosition -> !filePosition.cursor().hasReadNoContent()
                 && size < filePosition.cursor().offset()
                 && filePosition.cursor().matchesHead(start)
                 && files.stream().noneMatch(tailed -> tailed.cursor.equals(filePosition.cursor())));
@@ -361,7 +367,7 @@ final class LogFileTailer implements LogSourceReader {
                     throw new IOException(info.path() + " is compressed; upload it instead");
                 }
                 FilePosition evicted = evictedPositions.get(info.name());
-                if (evicted != null && evicted.key().equals(info.key()) && file.matches(evicted.cursor())) {
+                if (evicted != null && evicted.key().equals(info.key()) && file.matchesChecksums(evicted.cursor())) {
                     return evicted.cursor();
                 }
                 return cursor == null && fromEnd ? file.endCursor() : LogFileCursor.START;
@@ -412,7 +418,7 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     /** Reads about one chunk, older files first, and returns whether more data may be available. */
-    private boolean read(LogSourceSink.Batch lines) throws IOException {
+    private boolean readChunksAndCloseFinishedFiles(LogSourceSink.Batch lines) throws IOException {
         long bytes = 0;
         long[] chars = {0};
         boolean nextFileHasData = files.stream().anyMatch(tailed -> !tailed.rotated && tailed.size > 0);
@@ -433,11 +439,11 @@ final class LogFileTailer implements LogSourceReader {
             if (!before.matchesTail(chunk, chunkOffset)) {
                 return true;
             }
-            Map<String, String> attributes = finder.hasPattern() ? Map.of("log.file.name", tailed.name) : Map.of();
-            tailed.cursor = before.read(
+            Map<String, String> attributes = finder.hasGlob() ? Map.of("log.file.name", tailed.name) : Map.of();
+            tailed.cursor = before.consumeLines(
                     chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isTruncated) -> {
                         lines.add(new RawLogLine(
-                                text, finder.hasPattern() ? tailed.name : "", 0, attributes, /* whole= */ false));
+                                text, finder.hasGlob() ? tailed.name : "", 0, attributes, /* whole= */ false));
                         lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
                         chars[0] += text.length();
                     });
@@ -480,7 +486,7 @@ final class LogFileTailer implements LogSourceReader {
         }
     }
 
-    private void commit(LogSourceSink.Batch lines) {
+    private void commitIfPositionChanged(LogSourceSink.Batch lines) {
         SourcePosition position = new SourcePosition(
                 rotationWatermarkMillis,
                 files.stream().map(TailedFile::filePosition).toList());

@@ -54,10 +54,10 @@ public final class LogSourceCommands {
         handlers.add(LogSourceDescriptors.GET_SOURCE, this::get);
         handlers.add(
                 LogSourceDescriptors.STOP_SOURCE,
-                request -> toReply(supervisor.stop(request.project(), request.text(ID))));
+                request -> toReply(supervisor.stopSource(request.project(), request.text(ID))));
         handlers.add(
                 LogSourceDescriptors.START_SOURCE,
-                request -> toReply(supervisor.start(request.project(), request.text(ID))));
+                request -> toReply(supervisor.startSource(request.project(), request.text(ID))));
         handlers.add(
                 LogSourceDescriptors.DELETE_SOURCE,
                 request -> toReply(supervisor.delete(request.project(), request.text(ID), request.flag(HARD))));
@@ -74,7 +74,7 @@ public final class LogSourceCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
-        Map<String, LogSourceProgress> progress = store.rooms(request.project()).sources();
+        Map<String, LogSourceProgress> progress = store.rooms(request.project()).readSourceProgress();
         return FIELDS.query(
                 request,
                 store.metadata().list(LogSourceDefinition.KIND, request.project()).stream()
@@ -84,7 +84,7 @@ public final class LogSourceCommands {
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        LogSourceDefinition source = supervisor.find(request.project(), request.text(ID));
+        LogSourceDefinition source = supervisor.requireSource(request.project(), request.text(ID));
         if (source.deletedMillis() != 0) {
             throw LogSourceSupervisor.notFound(source.id());
         }
@@ -93,7 +93,7 @@ public final class LogSourceCommands {
 
     private ExtensionReply toReply(LogSourceDefinition source) {
         return ExtensionReply.of(
-                toJson(row(source, store.rooms(source.project()).sources())));
+                toJson(row(source, store.rooms(source.project()).readSourceProgress())));
     }
 
     private Row row(LogSourceDefinition source, Map<String, LogSourceProgress> progress) {

@@ -107,7 +107,7 @@ final class LogSourceDefinitionParser {
                     && folder != null
                     && path.equals(path.normalize())
                     && !folder.toString().contains("*")) {
-                var _ = LogFileFinder.patternOf(path);
+                var _ = LogFileFinder.globMatcherOrNull(path);
                 return path.toString();
             }
         } catch (IllegalArgumentException e) {

@@ -43,7 +43,7 @@ interface LogSourceSink {
 
             @Override
             public String position() {
-                String stored = store.rooms(source.project()).position(source.id());
+                String stored = store.rooms(source.project()).readResumePosition(source.id());
                 return stored.startsWith(positionPrefix) ? stored.substring(positionPrefix.length()) : "";
             }
         };

@@ -53,14 +53,14 @@ public final class LogSourceSupervisor {
     }
 
     /** Starts the stored sources. */
-    public synchronized void start() {
+    public synchronized void startAll() {
         List<LogSourceDefinition> sources = metadata.list(LogSourceDefinition.KIND);
         started = true;
         sources.stream().filter(this::shouldRun).forEach(this::ensureRunning);
     }
 
     /** Stops all sources, which first commit what they have read. */
-    public synchronized void stop() {
+    public synchronized void stopAll() {
         started = false;
         stopAndAwait(runners.keySet());
     }
@@ -71,15 +71,15 @@ public final class LogSourceSupervisor {
      * {@code ProjectMetadataStore.exclusively}.
      */
     public synchronized void reconcile(String project) {
-        Set<String> unwanted = new HashSet<>(runners.subMap(project + "/", project + "/" + Character.MAX_VALUE)
+        Set<String> runnerKeysToStop = new HashSet<>(runners.subMap(project + "/", project + "/" + Character.MAX_VALUE)
                 .keySet());
         for (LogSourceDefinition definition : metadata.list(LogSourceDefinition.KIND, project)) {
             if (shouldRun(definition)) {
-                unwanted.remove(key(definition));
+                runnerKeysToStop.remove(key(definition));
                 ensureRunning(definition);
             }
         }
-        stopAndAwait(unwanted);
+        stopAndAwait(runnerKeysToStop);
     }
 
     /** Creates a source, replacing a soft-deleted source with the same id. */
@@ -89,33 +89,33 @@ public final class LogSourceSupervisor {
                 .isPresent()) {
             throw new SynapException(ErrorCode.SOURCE_EXISTS, "the project has a source '" + source.id() + "' already");
         }
-        enable(source);
+        persistAndStart(source);
     }
 
     /** Starts a stopped or soft-deleted source, or retries a failing source immediately. */
-    synchronized LogSourceDefinition start(String project, String id) {
-        LogSourceDefinition source = find(project, id);
+    synchronized LogSourceDefinition startSource(String project, String id) {
+        LogSourceDefinition source = requireSource(project, id);
         if (source.enabled() && status(source).isRunning()) {
             return source;
         }
         LogSourceDefinition enabled = source.with(/* isStopped= */ false, 0);
-        enable(enabled);
+        persistAndStart(enabled);
         return enabled;
     }
 
-    synchronized LogSourceDefinition stop(String project, String id) {
-        LogSourceDefinition source = find(project, id);
-        return disable(source.with(/* isStopped= */ true, source.deletedMillis()));
+    synchronized LogSourceDefinition stopSource(String project, String id) {
+        LogSourceDefinition source = requireSource(project, id);
+        return persistAndReconcile(source.with(/* isStopped= */ true, source.deletedMillis()));
     }
 
     synchronized LogSourceDefinition delete(String project, String id, boolean hard) {
-        LogSourceDefinition source = find(project, id);
-        LogSourceDefinition deleted = disable(source.with(
+        LogSourceDefinition source = requireSource(project, id);
+        LogSourceDefinition deleted = persistAndReconcile(source.with(
                 /* isStopped= */ true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
             // Tell the ingest worker to drop the source's position and counters, without waiting.
             var _ = store.rooms(project)
-                    .sendControlMessage(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
+                    .sendControlMessageAndWait(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
             metadata.remove(LogSourceDefinition.KIND, project, id);
         }
         return deleted;
@@ -126,7 +126,7 @@ public final class LogSourceSupervisor {
      *
      * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
      */
-    LogSourceDefinition find(String project, String id) {
+    LogSourceDefinition requireSource(String project, String id) {
         return metadata.get(LogSourceDefinition.KIND, project, id, ErrorCode.SOURCE_NOT_FOUND);
     }
 
@@ -145,9 +145,9 @@ public final class LogSourceSupervisor {
     }
 
     /** Stores and starts a source. It is opened before it is stored, so that the caller learns why it cannot run. */
-    private void enable(LogSourceDefinition source) {
+    private void persistAndStart(LogSourceDefinition source) {
         if (source.type().equals(LogSourceDefinition.PUSH)) {
-            put(source);
+            persist(source);
             return;
         }
         checkSourceLimit(source);
@@ -156,12 +156,12 @@ public final class LogSourceSupervisor {
         if (runners.containsKey(key(source))) {
             throw new SynapException(ErrorCode.OVERLOADED, "the source has not stopped yet; retry later");
         }
-        LogSourceRunner runner = new LogSourceRunner(source, store, this::open);
+        LogSourceRunner runner = new LogSourceRunner(source, store, this::openReader);
         try {
             if (started) {
-                openAndStart(source, runner);
+                openPersistAndStart(source, runner);
             } else {
-                put(source);
+                persist(source);
             }
         } catch (IOException e) {
             throw new SynapException(ErrorCode.SOURCE_REFUSED, LogSourceStatus.reasonOf(e));
@@ -172,10 +172,10 @@ public final class LogSourceSupervisor {
         }
     }
 
-    private void openAndStart(LogSourceDefinition source, LogSourceRunner runner) throws IOException {
+    private void openPersistAndStart(LogSourceDefinition source, LogSourceRunner runner) throws IOException {
         LogSourceReader reader = runner.open();
         try {
-            put(source);
+            persist(source);
         } catch (RuntimeException e) {
             reader.close();
             throw e;
@@ -184,16 +184,16 @@ public final class LogSourceSupervisor {
         runner.start();
     }
 
-    private LogSourceDefinition disable(LogSourceDefinition source) {
+    private LogSourceDefinition persistAndReconcile(LogSourceDefinition source) {
         try {
-            put(source);
+            persist(source);
             return source;
         } finally {
             reconcile(source.project());
         }
     }
 
-    private void put(LogSourceDefinition source) {
+    private void persist(LogSourceDefinition source) {
         metadata.addToProject(
                 source.project(), () -> metadata.put(LogSourceDefinition.KIND, source.project(), source.id(), source));
     }
@@ -222,10 +222,11 @@ public final class LogSourceSupervisor {
         LogSourceRunner previous = runners.get(key(source));
         if (previous == null || previous.isStopped()) {
             LogSourceRunner runner = new LogSourceRunner(source, store, (definition, isStopped) -> {
+                // The deadline is the current time, so this checks the previous runner without waiting.
                 if (previous != null && !previous.awaitEnd(System.nanoTime())) {
                     throw new IOException("its previous run has not ended yet");
                 }
-                return open(definition, isStopped);
+                return openReader(definition, isStopped);
             });
             runners.put(key(source), runner);
             runner.start();
@@ -245,7 +246,7 @@ public final class LogSourceSupervisor {
         }
     }
 
-    private LogSourceReader open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException {
+    private LogSourceReader openReader(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException {
         allowlist.check(source);
         LogSourceSink sink = LogSourceSink.of(store, source);
         return switch (LogSourceType.named(source.type())

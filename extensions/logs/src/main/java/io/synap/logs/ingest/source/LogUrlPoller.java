@@ -38,7 +38,7 @@ final class LogUrlPoller implements LogSourceReader {
 
     private static final long RESPONSE_TIMEOUT_SECONDS = 15;
     private static final long STOP_POLL_MILLIS = 100;
-    private static final int RECENT_LINES = 8;
+    private static final int REMEMBERED_HASHES_MAX = 8;
     private static final int VALIDATOR_CHARS_MAX = 200;
     private static final int NOT_MODIFIED = 304;
     private static final int RANGE_NOT_SATISFIABLE = 416;
@@ -115,7 +115,8 @@ final class LogUrlPoller implements LogSourceReader {
                 : previous.cursor().chunkStart();
         Map<String, String> headers = new HashMap<>(source.headers());
         headers.putAll(previous.conditions());
-        LogSourceTransport.Response response = await(transport.get(url, addresses, headers, chunkOffset, CHUNK_BYTES));
+        LogSourceTransport.Response response =
+                awaitResponseUnlessStopped(transport.get(url, addresses, headers, chunkOffset, CHUNK_BYTES));
         if (response == null || response.status() == NOT_MODIFIED) {
             return false;
         }
@@ -138,7 +139,8 @@ final class LogUrlPoller implements LogSourceReader {
                     LogFileCursor.START, previous.recent(), Map.of(), previous.first(), /* skipsRest= */ false);
             return true;
         }
-        commit(response, chunkOffset, extendsPreviousContent ? previous.cursor() : LogFileCursor.START, previous);
+        commitUnseenLines(
+                response, chunkOffset, extendsPreviousContent ? previous.cursor() : LogFileCursor.START, previous);
         return response.more();
     }
 
@@ -162,7 +164,7 @@ final class LogUrlPoller implements LogSourceReader {
     }
 
     /** Commits the response's unseen lines in batches, each atomically with the position after it. */
-    private void commit(
+    private void commitUnseenLines(
             LogSourceTransport.Response response, long chunkOffset, LogFileCursor start, Position previous) {
         ByteBuffer chunk = response.body();
         long length = chunkOffset + chunk.limit();
@@ -173,9 +175,9 @@ final class LogUrlPoller implements LogSourceReader {
         List<Integer> entryHashes = start.offset() == 0 ? exportHashes(chunk, isFinal) : List.of();
         List<Integer> firstEntryHashes = start.offset() > 0
                 ? previous.first()
-                : entryHashes.stream().limit(RECENT_LINES).toList();
+                : entryHashes.stream().limit(REMEMBERED_HASHES_MAX).toList();
         int prependedEntryCount =
-                prependedEntries(entryHashes, Objects.requireNonNullElse(previous.first(), List.of()));
+                countPrependedEntries(entryHashes, Objects.requireNonNullElse(previous.first(), List.of()));
         boolean skipsRest = prependedEntryCount > 0 || (start.offset() > 0 && previous.skipsRest());
         long[] linesToAdd = {skipsRest ? prependedEntryCount : Long.MAX_VALUE};
         // Sliding window: skip the leading lines that ended the previous response. The one-element arrays are counters
@@ -189,7 +191,7 @@ final class LogUrlPoller implements LogSourceReader {
         Position stored = previous;
         for (LogFileCursor cursor = start; ; ) {
             LogSourceSink.Batch lines = sink.newBatch();
-            LogFileCursor next = cursor.read(chunk, chunkOffset, isFinal, (text, isTruncated) -> {
+            LogFileCursor next = cursor.consumeLines(chunk, chunkOffset, isFinal, (text, isTruncated) -> {
                 if (!text.isEmpty() && duplicatesToSkip[0]-- <= 0) {
                     addRecentHash(recent, text);
                     if (linesToAdd[0]-- > 0) {
@@ -227,7 +229,7 @@ final class LogUrlPoller implements LogSourceReader {
      */
     private static List<Integer> exportHashes(ByteBuffer chunk, boolean isFinal) {
         List<Integer> hashes = new ArrayList<>();
-        LogFileCursor end = LogFileCursor.START.read(chunk, 0, isFinal, (text, _) -> {
+        LogFileCursor end = LogFileCursor.START.consumeLines(chunk, 0, isFinal, (text, _) -> {
             if (!text.isEmpty()) {
                 hashes.add(text.hashCode());
             }
@@ -236,11 +238,11 @@ final class LogUrlPoller implements LogSourceReader {
     }
 
     /** The number of entries before the start of the previous response, if the newest come first; otherwise 0. */
-    private static int prependedEntries(List<Integer> entries, List<Integer> first) {
+    private static int countPrependedEntries(List<Integer> entryHashes, List<Integer> previousFirstHashes) {
         // Require two matching entries where possible, because a single match at the end could be a repeated message.
-        for (int index = 0; index <= entries.size() - Math.min(2, first.size()); index++) {
-            int length = Math.min(first.size(), entries.size() - index);
-            if (entries.subList(index, index + length).equals(first.subList(0, length))) {
+        for (int index = 0; index <= entryHashes.size() - Math.min(2, previousFirstHashes.size()); index++) {
+            int length = Math.min(previousFirstHashes.size(), entryHashes.size() - index);
+            if (entryHashes.subList(index, index + length).equals(previousFirstHashes.subList(0, length))) {
                 return index;
             }
         }
@@ -250,19 +252,20 @@ final class LogUrlPoller implements LogSourceReader {
     /** The number of lines at the start of a response that overlap the previous response, as in a sliding window. */
     private static long countOverlappingLines(ByteBuffer chunk, boolean isFinal, List<Integer> recent) {
         Deque<Integer> window = new ArrayDeque<>();
-        long[] seen = {0};
+        long[] scannedLines = {0};
         long[] overlap = {0};
         for (LogFileCursor cursor = LogFileCursor.START, previous = null;
                 !recent.isEmpty() && !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.read(chunk, 0, isFinal, (text, isTruncated) -> {
+            cursor = cursor.consumeLines(chunk, 0, isFinal, (text, isTruncated) -> {
                 if (!text.isEmpty() && overlap[0] < recent.size()) {
-                    seen[0]++;
+                    scannedLines[0]++;
                     addRecentHash(window, text);
                     int length = Math.min(window.size(), recent.size());
                     List<Integer> last = List.copyOf(window).subList(window.size() - length, window.size());
-                    overlap[0] =
-                            last.equals(recent.subList(recent.size() - length, recent.size())) ? seen[0] : overlap[0];
+                    overlap[0] = last.equals(recent.subList(recent.size() - length, recent.size()))
+                            ? scannedLines[0]
+                            : overlap[0];
                 }
             });
         }
@@ -271,7 +274,7 @@ final class LogUrlPoller implements LogSourceReader {
 
     private static void addRecentHash(Deque<Integer> recent, String line) {
         recent.addLast(line.hashCode());
-        if (recent.size() > RECENT_LINES) {
+        if (recent.size() > REMEMBERED_HASHES_MAX) {
             recent.removeFirst();
         }
     }
@@ -283,8 +286,9 @@ final class LogUrlPoller implements LogSourceReader {
             return Map.of("if-none-match", etag);
         }
         // Last-Modified has one-second resolution, so it is unusable if the response was sent in that same second.
-        boolean isPast = !response.headers().getOrDefault("date", modified).equals(modified);
-        return isPast && !modified.isEmpty() && modified.length() <= VALIDATOR_CHARS_MAX
+        boolean isModifiedInEarlierSecond =
+                !response.headers().getOrDefault("date", modified).equals(modified);
+        return isModifiedInEarlierSecond && !modified.isEmpty() && modified.length() <= VALIDATOR_CHARS_MAX
                 ? Map.of("if-modified-since", modified)
                 : Map.of();
     }
@@ -297,8 +301,8 @@ final class LogUrlPoller implements LogSourceReader {
     }
 
     /** Waits for the response. Returns null if the source is stopped first. */
-    private LogSourceTransport.@Nullable Response await(CompletableFuture<LogSourceTransport.Response> pendingResponse)
-            throws IOException {
+    private LogSourceTransport.@Nullable Response awaitResponseUnlessStopped(
+            CompletableFuture<LogSourceTransport.Response> pendingResponse) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RESPONSE_TIMEOUT_SECONDS);
         try {
             while (System.nanoTime() - deadline < 0) {

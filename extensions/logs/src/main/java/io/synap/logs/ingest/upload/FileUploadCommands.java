@@ -59,10 +59,10 @@ public final class FileUploadCommands {
     /** The size limit of a form, excluding file content. */
     private static final int FORM_BYTES_MAX = 1 << 20;
 
-    private static final Duration SCAN_TIME_MAX = Duration.ofSeconds(60);
+    private static final Duration MALWARE_SCAN_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration MINING_WAIT = Duration.ofSeconds(60);
     private static final Duration PURGE_WAIT = Duration.ofSeconds(10);
-    private static final int ACCEPTED = 202;
+    private static final int HTTP_ACCEPTED = 202;
 
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
@@ -76,7 +76,7 @@ public final class FileUploadCommands {
         this.store = store;
         this.metadata = store.metadata();
         this.scanner = new MalwareScanner(
-                store.settings().scanCommand(), store.settings().scanIcap(), SCAN_TIME_MAX);
+                store.settings().scanCommand(), store.settings().scanIcap(), MALWARE_SCAN_TIMEOUT);
         this.isPrimary = isPrimary;
     }
 
@@ -109,16 +109,17 @@ public final class FileUploadCommands {
             boolean timedOut = waits && !rooms.awaitCommit(files.getLast().lastOffset(), MINING_WAIT);
             List<UploadedFileStatus> statuses = statuses(rooms, () -> files);
             ObjectNode json = statuses.getFirst().toJson();
+            // The reply describes the first file. Further files of a multipart form are listed under "others".
             statuses.stream()
                     .skip(1)
                     .forEach(other -> json.withArrayProperty("others").add(other.toJson()));
-            return ExtensionReply.of(timedOut ? ACCEPTED : DEFAULT_STATUS, json);
+            return ExtensionReply.of(timedOut ? HTTP_ACCEPTED : DEFAULT_STATUS, json);
         } catch (SynapException e) {
-            throw withStoredLineCounts(e, uploads);
+            throw toPartialUploadError(e, uploads);
         } catch (SynapClientException e) {
-            throw withStoredLineCounts(StorageErrorMapper.of(e), uploads);
+            throw toPartialUploadError(StorageErrorMapper.of(e), uploads);
         } catch (IOException e) {
-            throw withStoredLineCounts(unreadable(e), uploads);
+            throw toPartialUploadError(toReadError(e), uploads);
         }
     }
 
@@ -128,11 +129,11 @@ public final class FileUploadCommands {
         List<UploadedFileMetadata> files = new ArrayList<>();
         try (InputStream body = decodeBody(request, bytesMax)) {
             if (!isForm) {
-                return List.of(receive(request, "", body, uploads));
+                return List.of(receiveFile(request, "", body, uploads));
             }
             MultipartReader form = new MultipartReader(body, request.header("content-type"));
             for (Optional<String> name = form.nextFile(); name.isPresent(); name = form.nextFile()) {
-                files.add(receive(request, name.get(), form, uploads));
+                files.add(receiveFile(request, name.get(), form, uploads));
             }
         }
         if (files.isEmpty()) {
@@ -145,7 +146,7 @@ public final class FileUploadCommands {
      * Adds the stored line counts to an error and makes it non-retryable, because a client retry would duplicate those
      * lines.
      */
-    private static SynapException withStoredLineCounts(SynapException error, List<LogFileUpload> uploads) {
+    private static SynapException toPartialUploadError(SynapException error, List<LogFileUpload> uploads) {
         String storedCounts = uploads.stream()
                 .filter(upload -> upload.lines() > 0)
                 .map(upload -> Plural.of(upload.lines(), "line is", "lines are") + " kept as "
@@ -158,7 +159,7 @@ public final class FileUploadCommands {
                         error.getMessage() + " (" + storedCounts + ")");
     }
 
-    private static SynapException unreadable(IOException cause) {
+    private static SynapException toReadError(IOException cause) {
         ErrorCode code = switch (cause) {
             case SocketTimeoutException _ -> ErrorCode.REQUEST_TIMEOUT;
             case InterruptedIOException _ -> ErrorCode.SHUTTING_DOWN;
@@ -179,27 +180,28 @@ public final class FileUploadCommands {
         };
     }
 
-    private UploadedFileMetadata receive(
+    private UploadedFileMetadata receiveFile(
             ExtensionRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads) {
-        LogFileUpload upload = begin(request.project(), baseName(request.text(NAME, nameInForm)), content);
+        LogFileUpload upload =
+                registerUpload(request.project(), validatedBaseName(request.text(NAME, nameInForm)), content);
         uploads.add(upload);
         try {
             upload.run(scanner);
         } catch (IOException e) {
-            throw recordFailure(request, upload, unreadable(e));
+            throw recordFailure(request, upload, toReadError(e));
         } catch (RuntimeException e) {
             throw recordFailure(request, upload, e);
         } catch (Error e) {
             activeUploads.remove(upload.file().id());
             throw e;
         }
-        UploadedFileMetadata file = finish(upload, "", /* keepMetadata= */ true);
+        UploadedFileMetadata file = unregisterAndRecordResult(upload, "", /* keepMetadata= */ true);
         notifyCompleted(request, file);
         return file;
     }
 
     /** Validates the file name and strips the directory that some clients send. */
-    private static String baseName(String path) {
+    private static String validatedBaseName(String path) {
         String name = path.substring(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1);
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid(
@@ -208,7 +210,7 @@ public final class FileUploadCommands {
         return name.isEmpty() ? "upload.log" : name;
     }
 
-    private LogFileUpload begin(String project, String name, InputStream content) {
+    private LogFileUpload registerUpload(String project, String name, InputStream content) {
         String id = UploadedFileIds.random();
         UploadedFileMetadata file = new UploadedFileMetadata(
                 project,
@@ -243,7 +245,7 @@ public final class FileUploadCommands {
                 && Set.of(ErrorCode.UNSUPPORTED_MEDIA_TYPE, ErrorCode.INVALID_ARGUMENT, ErrorCode.TOO_MANY_REQUESTS)
                         .contains(refusal.code());
         try {
-            notifyCompleted(request, finish(upload, errorMessage, !discardsFile));
+            notifyCompleted(request, unregisterAndRecordResult(upload, errorMessage, !discardsFile));
         } catch (SynapClientException e) {
             // A file with no end time and no active upload is reported as failed anyway.
             LOG.warn(
@@ -260,7 +262,7 @@ public final class FileUploadCommands {
      * @param error the failure message; empty on success
      * @param keepMetadata whether to store the result; if false, the file's metadata is removed
      */
-    private UploadedFileMetadata finish(LogFileUpload upload, String error, boolean keepMetadata) {
+    private UploadedFileMetadata unregisterAndRecordResult(LogFileUpload upload, String error, boolean keepMetadata) {
         UploadedFileMetadata started = upload.file();
         return metadata.exclusively(() -> {
             activeUploads.remove(started.id());
@@ -292,7 +294,7 @@ public final class FileUploadCommands {
         if (!file.error().isEmpty()) {
             data.put("error", file.error());
         }
-        request.caller().completed("upload", file.error().isEmpty(), data);
+        request.caller().publishCompletion("upload", file.error().isEmpty(), data);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
@@ -308,18 +310,20 @@ public final class FileUploadCommands {
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        return ExtensionReply.of(
-                statuses(store.rooms(request.project()), () -> List.of(findFile(request, /* includeDeleted= */ false)))
-                        .getFirst()
-                        .toJson());
+        return ExtensionReply.of(statuses(
+                        store.rooms(request.project()),
+                        () -> List.of(requireFile(request, /* includeDeleted= */ false)))
+                .getFirst()
+                .toJson());
     }
 
-    private List<UploadedFileStatus> statuses(LogProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
+    private List<UploadedFileStatus> statuses(
+            LogProjectRooms rooms, Supplier<List<UploadedFileMetadata>> filesSupplier) {
         Map<String, LogFileUpload> uploads = new HashMap<>();
         // Read both atomically, or an upload that finishes in between would appear aborted.
         List<UploadedFileMetadata> files = metadata.exclusively(() -> {
             uploads.putAll(activeUploads);
-            return stored.get();
+            return filesSupplier.get();
         });
         long committedOffset = rooms.checkpoint().inputOffset();
         UploadedFileWarnings warnings = new UploadedFileWarnings(rooms);
@@ -329,7 +333,7 @@ public final class FileUploadCommands {
                 .toList();
     }
 
-    private UploadedFileMetadata findFile(ExtensionRequest request, boolean includeDeleted) {
+    private UploadedFileMetadata requireFile(ExtensionRequest request, boolean includeDeleted) {
         String id = LogProjectStore.checkId("file", request.text(ID));
         return metadata.find(UploadedFileMetadata.KIND, request.project(), id)
                 .filter(file -> includeDeleted || file.deletedMillis() == 0)
@@ -340,7 +344,7 @@ public final class FileUploadCommands {
         boolean hard = request.flag(HARD);
         LogProjectRooms rooms = store.rooms(request.project());
         String id = metadata.exclusively(() -> {
-            UploadedFileMetadata file = findFile(request, hard);
+            UploadedFileMetadata file = requireFile(request, hard);
             if (file.deletedMillis() == 0) {
                 metadata.put(
                         UploadedFileMetadata.KIND,
@@ -352,13 +356,13 @@ public final class FileUploadCommands {
         });
         Optional.ofNullable(activeUploads.get(id)).ifPresent(LogFileUpload::cancel);
         // The soft-deleted metadata entry hides the records until the worker has purged them.
-        boolean removed =
-                hard && rooms.sendControlMessage(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
+        boolean removed = hard
+                && rooms.sendControlMessageAndWait(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
         if (removed) {
             metadata.remove(UploadedFileMetadata.KIND, request.project(), id);
         }
         return ExtensionReply.of(
-                hard && !removed ? ACCEPTED : DEFAULT_STATUS,
+                hard && !removed ? HTTP_ACCEPTED : DEFAULT_STATUS,
                 SnakeCaseJson.object().put("id", id).put("deleted", true).put("removed", removed));
     }
 }

@@ -71,7 +71,7 @@ final class LogFileUpload {
     /** Returns when all lines are durable. If the upload is aborted, the lines received so far are kept. */
     void run(MalwareScanner scanner) throws IOException {
         // Check capacity up front, because a small file never reaches the per-flush check.
-        ingester.requireCapacity(INITIAL_CAPACITY_WAIT);
+        ingester.awaitBacklogCapacity(INITIAL_CAPACITY_WAIT);
         if (!scanner.isConfigured()) {
             ingest(body);
             return;
@@ -106,7 +106,7 @@ final class LogFileUpload {
             if (StorageCalls.runIgnoring(ErrorCode.TOO_MANY_REQUESTS, append)) {
                 return;
             }
-            ingester.requireCapacity(CAPACITY_WAIT);
+            ingester.awaitBacklogCapacity(CAPACITY_WAIT);
         }
         append.run();
     }
@@ -122,7 +122,7 @@ final class LogFileUpload {
             addedLines++;
             if (ingester.pendingBatches() > batches
                     && (batches + 1 >= FLUSH_BATCHES || System.nanoTime() - flushedNanos > FLUSH_NANOS)) {
-                ingester.requireCapacity(CAPACITY_WAIT);
+                ingester.awaitBacklogCapacity(CAPACITY_WAIT);
                 appendWithRetry(this::flush);
                 flushedNanos = System.nanoTime();
             }
@@ -132,7 +132,7 @@ final class LogFileUpload {
     /** Appends the complete batches. The last line has opened the next batch and stays pending. */
     private synchronized void flush() {
         requireNotCancelled();
-        ingester.flush();
+        ingester.appendSealedBatchesWithoutSync();
         appendedLines = addedLines - 1;
     }
 

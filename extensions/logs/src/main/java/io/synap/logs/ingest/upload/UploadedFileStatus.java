@@ -17,7 +17,7 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
     static final ListQuerySchema<UploadedFileStatus> FIELDS = ListQuerySchema.<UploadedFileStatus>of(
                     "id", row -> row.file().id())
             .text("name", row -> row.file().name())
-            .ranked("status", List.of(RECEIVING, PROCESSING, COMPLETED, FAILED), UploadedFileStatus::status)
+            .orderedEnum("status", List.of(RECEIVING, PROCESSING, COMPLETED, FAILED), UploadedFileStatus::status)
             .text("error", row -> row.file().error())
             .integer("bytes", row -> row.file().bytes())
             .integer("lines", UploadedFileStatus::lines)

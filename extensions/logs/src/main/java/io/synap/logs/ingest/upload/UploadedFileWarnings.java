@@ -30,7 +30,7 @@ public final class UploadedFileWarnings {
 
     public UploadedFileWarnings(LogProjectRooms rooms) {
         // Read the progress first, because a file's records are stored before its progress.
-        progressBySource = rooms.sources();
+        progressBySource = rooms.readSourceProgress();
         firstStreamId = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().first(From.first()))
                 .orElseGet(() ->

@@ -58,8 +58,8 @@ public final class FilePatternMiner {
             long lines = assignments.writeTo(csv);
             return new Summary(
                     lines,
-                    miner.patterns().size() + miner.evicted(),
-                    miner.evicted(),
+                    miner.patterns().size() + miner.evictedCount(),
+                    miner.evictedCount(),
                     fileMiner.reader.cutLines(),
                     fileMiner.reader.isExport());
         } catch (UncheckedIOException e) {

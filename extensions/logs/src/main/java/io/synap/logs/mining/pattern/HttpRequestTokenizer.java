@@ -60,12 +60,12 @@ final class HttpRequestTokenizer {
             return from;
         }
         if (methodStart > from) {
-            tokens.addMark(from, methodStart);
+            tokens.addPunctuation(from, methodStart);
         }
         tokens.addKeyword(methodStart, targetStart - 1, targetStart - 1);
         readRoute(line, targetStart, endOf(line, targetStart, targetEnd, PATH_ENDS), tokens);
         if (methodStart > from) {
-            tokens.addMark(requestEnd, requestEnd + 1);
+            tokens.addPunctuation(requestEnd, requestEnd + 1);
         }
         // Only the first digit is constant, so that 500 and 503 both become 5xx.
         tokens.addKeyword(statusStart, statusStart + 1, statusStart + STATUS_CHARS);
@@ -101,13 +101,13 @@ final class HttpRequestTokenizer {
         int slash = from;
         if (line.charAt(from) != '/') {
             slash = endOf(line, Math.min(to, from + "https://".length()), to, SEGMENT_ENDS);
-            tokens.addSegment(from, slash, /* isParameter= */ true);
+            tokens.addRouteSegment(from, slash, /* isParameter= */ true);
         }
         for (int count = 1; slash < to; count++) {
             int next = count == SEGMENTS_MAX ? to : endOf(line, slash + 1, to, SEGMENT_ENDS);
-            tokens.addSlash(slash);
+            tokens.addRouteSlash(slash);
             if (next > slash + 1) {
-                tokens.addSegment(slash + 1, next, count == SEGMENTS_MAX || isParameter(line, slash + 1, next));
+                tokens.addRouteSegment(slash + 1, next, count == SEGMENTS_MAX || isParameter(line, slash + 1, next));
             }
             slash = next;
         }

@@ -9,8 +9,8 @@ import java.util.List;
  * for each message; confined to one thread.
  *
  * <p>The code's range gives the token type. A negative code is the hash of an ordinary word. 0 is {@link #VARIABLE} and
- * 1 is {@link #ANY}. A mark (punctuation) has its character as its code. Codes from {@link #KEYWORD_MIN} are keywords:
- * an HTTP method or status class. Codes from {@link #VALUE_MIN} are words that are probably values.
+ * 1 is {@link #ANY}. A mark (punctuation) has its character as its code. Codes from {@link #KEYWORD_CODE_MIN} are keywords:
+ * an HTTP method or status class. Codes from {@link #VALUE_CODE_MIN} are words that are probably values.
  *
  * <p>A list of variables collapses to one variable as it is added, so that list length does not affect the pattern.
  */
@@ -39,8 +39,8 @@ final class LogMessageTokens {
      */
     private static final int NUMBERED_WORD_SEED = 1 << Character.SIZE;
 
-    private static final int VALUE_MIN = 1 << 30;
-    private static final int KEYWORD_MIN = 1 << 29;
+    private static final int VALUE_CODE_MIN = 1 << 30;
+    private static final int KEYWORD_CODE_MIN = 1 << 29;
 
     /** The most characters by which a variable's range is extended at once to cover a following unit or list item. */
     private static final int EXTENSION_CHARS_MAX = 40;
@@ -54,17 +54,17 @@ final class LogMessageTokens {
     private String line = "";
     private int count;
     /** No token after this index has a variable. */
-    private int lastVariable;
+    private int lastVariableIndex;
     /** Set for access log lines. It disables repeat collapsing, because their similar fields are not a list. */
     private boolean hasKeyword;
 
     static boolean isWord(int token) {
-        return token < 0 || isValue(token);
+        return token < 0 || isProbableValue(token);
     }
 
     /** Whether the token is a word whose form or position suggests a value. */
-    static boolean isValue(int token) {
-        return token >= VALUE_MIN;
+    static boolean isProbableValue(int token) {
+        return token >= VALUE_CODE_MIN;
     }
 
     /**
@@ -72,7 +72,7 @@ final class LogMessageTokens {
      * a value.
      */
     static int wordHash(int word) {
-        return word & (VALUE_MIN - 1);
+        return word & (VALUE_CODE_MIN - 1);
     }
 
     static int wordHash(String word) {
@@ -88,20 +88,20 @@ final class LogMessageTokens {
     }
 
     /** Whether the token is punctuation or a keyword. */
-    static boolean isMark(int token) {
-        return token > ANY && token < VALUE_MIN;
+    static boolean isPunctuationOrKeyword(int token) {
+        return token > ANY && token < VALUE_CODE_MIN;
     }
 
-    static boolean isVariable(int token) {
+    static boolean isVariableOrWildcard(int token) {
         return token == VARIABLE || token == ANY;
     }
 
     static boolean isKeyword(int token) {
-        return token >= KEYWORD_MIN && token < VALUE_MIN;
+        return token >= KEYWORD_CODE_MIN && token < VALUE_CODE_MIN;
     }
 
     static boolean isSameConstant(int one, int other) {
-        return wordHash(one) == wordHash(other) && !isVariable(one);
+        return wordHash(one) == wordHash(other) && !isVariableOrWildcard(one);
     }
 
     void reset(String message) {
@@ -122,7 +122,7 @@ final class LogMessageTokens {
         return distance > count ? ' ' : codes[count - distance];
     }
 
-    void addMark(int start, int end) {
+    void addPunctuation(int start, int end) {
         char mark = line.charAt(start);
         add(mark, start, end, end);
         if (mark == ')' && codeFromEnd(2) == VARIABLE && codeFromEnd(3) == '(' && codeFromEnd(4) == VARIABLE) {
@@ -144,24 +144,24 @@ final class LogMessageTokens {
      * Adds a word or phrase that is probably a value. The template keeps its text until another value is seen at this
      * position.
      */
-    void addValue(int start, int end) {
-        add(wordHash(textHash(0, line, start, end)) | VALUE_MIN, start, end, end);
+    void addProbableValue(int start, int end) {
+        add(wordHash(textHash(0, line, start, end)) | VALUE_CODE_MIN, start, end, end);
         collapseRepeat();
     }
 
     /** Adds a method or a status class. It counts as a mark, so it never becomes a variable. */
     void addKeyword(int start, int constantEnd, int end) {
         hasKeyword = true;
-        add(wordHash(textHash(0, line, start, constantEnd)) | KEYWORD_MIN, start, constantEnd, end);
+        add(wordHash(textHash(0, line, start, constantEnd)) | KEYWORD_CODE_MIN, start, constantEnd, end);
     }
 
     /** Adds a route's slash without collapsing repeats, which are significant in a route. */
-    void addSlash(int index) {
+    void addRouteSlash(int index) {
         add('/', index, index + 1, index + 1);
     }
 
     /** Adds a segment of a route. */
-    void addSegment(int start, int end, boolean isParameter) {
+    void addRouteSegment(int start, int end, boolean isParameter) {
         add(
                 isParameter ? VARIABLE : textHash(0, line, start, end) | Integer.MIN_VALUE,
                 start,
@@ -171,7 +171,9 @@ final class LogMessageTokens {
 
     void addVariable(int start, int end) {
         // Drop the separator between two variables, so that "1, 2, 3" becomes one variable.
-        if (codeFromEnd(2) == VARIABLE && isMark(codeFromEnd(1)) && LIST_SEPARATORS.indexOf(codeFromEnd(1)) >= 0) {
+        if (codeFromEnd(2) == VARIABLE
+                && isPunctuationOrKeyword(codeFromEnd(1))
+                && LIST_SEPARATORS.indexOf(codeFromEnd(1)) >= 0) {
             count--;
         }
         if (codeFromEnd(1) != VARIABLE) {
@@ -191,7 +193,7 @@ final class LogMessageTokens {
 
     private void add(int code, int start, int constantEnd, int end) {
         if (!isFull()) {
-            lastVariable = code == VARIABLE || constantEnd < end ? count : Math.min(lastVariable, count - 1);
+            lastVariableIndex = code == VARIABLE || constantEnd < end ? count : Math.min(lastVariableIndex, count - 1);
             codes[count] = code;
             starts[count] = start;
             constantEnds[count] = constantEnd;
@@ -202,7 +204,7 @@ final class LogMessageTokens {
     /** Drops the last tokens if they contain a variable and repeat those before them. */
     private void collapseRepeat() {
         int token = codes[count - 1];
-        for (int length = Math.max(1, count - lastVariable);
+        for (int length = Math.max(1, count - lastVariableIndex);
                 !hasKeyword && length <= REPEAT_TOKENS_MAX && 2 * length <= count;
                 length++) {
             int from = count - length;
@@ -240,7 +242,9 @@ final class LogMessageTokens {
         List<int[]> variants = new ArrayList<>();
         for (int from = 0, next = 1; next <= count; next++) {
             if (next == count || startsAfterBlank(next)) {
-                int to = isMark(codes[next - 1]) && ",;:.".indexOf(codes[next - 1]) >= 0 ? next - 1 : next;
+                int to = isPunctuationOrKeyword(codes[next - 1]) && ",;:.".indexOf(codes[next - 1]) >= 0
+                        ? next - 1
+                        : next;
                 if (to - from > 1 && hasVariable(from, to) && wordCount() > 2) {
                     int[] simpler = Arrays.copyOf(codes, count - (to - from - 1));
                     simpler[from] = VARIABLE;
@@ -259,7 +263,7 @@ final class LogMessageTokens {
      *
      * @return false if the message lacks the pattern's constants
      */
-    boolean alignWith(int[] pattern) {
+    boolean tryMergeTokensToMatch(int[] pattern) {
         if (matchesTokenByToken(pattern)) {
             return true;
         }
@@ -292,7 +296,7 @@ final class LogMessageTokens {
     }
 
     /** Drops the reference to the message, which can be large. */
-    void release() {
+    void releaseMessage() {
         reset("");
     }
 

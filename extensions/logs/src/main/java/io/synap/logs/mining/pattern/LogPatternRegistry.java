@@ -43,7 +43,7 @@ public final class LogPatternRegistry {
     private static final int FIXED_BYTES = 2_200;
 
     /** The number of entries between heap estimates of a frequent pattern. */
-    private static final int ENTRIES_PER_MEASURE = 64;
+    private static final int ENTRIES_PER_HEAP_ESTIMATE = 64;
 
     private final long bytesMax;
     private final PatternRegistryTable trackedPatterns;
@@ -57,10 +57,10 @@ public final class LogPatternRegistry {
      */
     private long evictAboveBytes;
 
-    private boolean wasFirst;
+    private boolean lastEntryWasFirstOfPattern;
 
     /** A logical clock for the LRU order. */
-    private long useClock;
+    private long lruClock;
 
     /** The number of patterns evicted since the last {@link #takeChanges}. */
     private long evicted;
@@ -89,8 +89,8 @@ public final class LogPatternRegistry {
 
     /** Adds a pattern in its stored form. Patterns are restored before the first message, the least recently stored one first. */
     public void restore(byte[] stored) {
-        trackedPatterns.add(PatternRegistryEntry.restore(StoredPattern.read(stored), miner)).lastUse = ++useClock;
-        evictIfFull();
+        trackedPatterns.add(PatternRegistryEntry.restore(StoredPattern.read(stored), miner)).lastUse = ++lruClock;
+        compressOrEvictIfFull();
     }
 
     /**
@@ -106,7 +106,7 @@ public final class LogPatternRegistry {
     }
 
     /**
-     * Counts a parsed entry, or a stored record after {@link #reset}. The record's former pattern id then redirects to
+     * Counts a parsed entry, or a stored record after {@link #resetForRemining}. The record's former pattern id then redirects to
      * the entry's pattern, unless another pattern owns that id.
      *
      * @param formerId empty if the record has none
@@ -130,38 +130,38 @@ public final class LogPatternRegistry {
      */
     private Mined countEntry(
             String formerId, LogPattern pattern, long timeMillis, long receivedMillis, String level, String body) {
-        LogMessageTokens tokens = miner.tokens();
-        PatternRegistryEntry trackedPattern = trackAfterMerges(pattern);
+        LogMessageTokens tokens = miner.lastMessageTokens();
+        PatternRegistryEntry trackedPattern = registerAndApplyPendingMerges(pattern);
         // Variable values can be read by position only if the message's tokens align with the template.
-        boolean isAligned = tokens.alignWith(pattern.tokens());
-        trackedPattern = isAligned ? resolveSplits(trackedPattern, tokens) : trackedPattern;
-        trackedPattern.lastUse = ++useClock;
+        boolean isAligned = tokens.tryMergeTokensToMatch(pattern.tokens());
+        trackedPattern = isAligned ? findOrCreateSplitChild(trackedPattern, tokens) : trackedPattern;
+        trackedPattern.lastUse = ++lruClock;
         PatternRegistryEntry.OpenState state = trackedPatterns.openForUpdate(trackedPattern);
-        state.statistics.add(timeMillis, receivedMillis, level, body);
-        state.statistics.addValues(tokens, isAligned ? state.variables : 0);
-        tokens.release();
+        state.statistics.recordEntry(timeMillis, receivedMillis, level, body);
+        state.statistics.recordVariableValues(tokens, isAligned ? state.variables : 0);
+        tokens.releaseMessage();
         if (!formerId.isEmpty()
                 && !formerId.equals(state.mined.id())
                 && trackedPatterns.get(SmallHashSets.ofId(formerId)) == null) {
             trackedPattern.addFormerId(SmallHashSets.ofId(formerId));
         }
         long count = state.statistics.count();
-        wasFirst = count == 1;
+        lastEntryWasFirstOfPattern = count == 1;
         // A pattern's statistics grow fastest during its first entries, so each of those is measured.
-        if (count % ENTRIES_PER_MEASURE == 0 || count < ENTRIES_PER_MEASURE / 2) {
+        if (count % ENTRIES_PER_HEAP_ESTIMATE == 0 || count < ENTRIES_PER_HEAP_ESTIMATE / 2) {
             trackedPatterns.updateHeapUsage(trackedPattern);
         }
-        evictIfFull();
+        compressOrEvictIfFull();
         return state.mined;
     }
 
     /** Whether the entry that was added last is the only one of its pattern. */
-    public boolean wasFirst() {
-        return wasFirst;
+    public boolean lastEntryWasFirstOfPattern() {
+        return lastEntryWasFirstOfPattern;
     }
 
     /** Applies the miner's pending merges and returns the pattern's registry entry. */
-    private PatternRegistryEntry trackAfterMerges(LogPattern pattern) {
+    private PatternRegistryEntry registerAndApplyPendingMerges(LogPattern pattern) {
         PatternRegistryEntry trackedPattern = trackedPatterns.get(pattern.hash());
         if (trackedPattern == null) {
             trackedPattern = trackedPatterns.add(
@@ -185,7 +185,7 @@ public final class LogPatternRegistry {
     }
 
     /** Returns the child pattern for the message's values, creating it if needed, or the parent if no split applies. */
-    private PatternRegistryEntry resolveSplits(PatternRegistryEntry parent, LogMessageTokens tokens) {
+    private PatternRegistryEntry findOrCreateSplitChild(PatternRegistryEntry parent, LogMessageTokens tokens) {
         PatternRegistryEntry trackedPattern = parent;
         // Each iteration descends into the child pattern of one split variable.
         for (int position; (position = trackedPattern.splitPosition()) >= 0; ) {
@@ -208,8 +208,8 @@ public final class LogPatternRegistry {
         return trackedPattern;
     }
 
-    private void evictIfFull() {
-        while (bytes() > evictAboveBytes) {
+    private void compressOrEvictIfFull() {
+        while (estimateHeapBytes() > evictAboveBytes) {
             if (!trackedPatterns.closeOldestIfAbove(bytesMax / OPEN_SHARE_UNDER_PRESSURE_DIVISOR)) {
                 evict(bytesMax);
             }
@@ -218,10 +218,10 @@ public final class LogPatternRegistry {
 
     /** Evicts patterns if heap usage exceeds the limit. The registry can grow again afterwards. */
     public void shrinkTo(long limit) {
-        for (boolean hasOpen = true; hasOpen && bytes() > limit; ) {
+        for (boolean hasOpen = true; hasOpen && estimateHeapBytes() > limit; ) {
             hasOpen = trackedPatterns.closeOldestIfAbove(limit / OPEN_SHARE_UNDER_PRESSURE_DIVISOR);
         }
-        if (bytes() > limit) {
+        if (estimateHeapBytes() > limit) {
             evict(limit);
         }
     }
@@ -239,7 +239,7 @@ public final class LogPatternRegistry {
                 .subList(0, evictionOrder.size() - evictionOrder.size() / 8)
                 .sort(Comparator.comparing(candidate -> candidate.count() > 1));
         List<LogPattern> victims = new ArrayList<>();
-        long minerBytes = miner.retainedBytes();
+        long minerBytes = miner.bytesAfterIndexRebuild();
         for (PatternRegistryEntry candidate : evictionOrder) {
             if (FIXED_BYTES + minerBytes + trackedPatterns.bytes() <= limit / 8 * 7) {
                 break;
@@ -252,9 +252,9 @@ public final class LogPatternRegistry {
             evictedEntries += candidate.count();
             trackedPatterns.remove(candidate);
         }
-        miner.evict(victims);
+        miner.evictAndRebuildIndexes(victims);
         // Leave headroom, so that unevictable patterns do not trigger an eviction pass for every message.
-        evictAboveBytes = Math.max(bytesMax, bytes() + bytesMax / 16);
+        evictAboveBytes = Math.max(bytesMax, estimateHeapBytes() + bytesMax / 16);
     }
 
     /**
@@ -262,16 +262,16 @@ public final class LogPatternRegistry {
      *
      * @throws io.synap.protocol.error.SynapException if the edit is not possible; nothing changes then
      */
-    public void edit(byte[] edit) {
+    public void applyUserEdit(byte[] edit) {
         new PatternEditor(trackedPatterns).apply(SnakeCaseJson.read(edit, PatternEdit.class));
-        evictIfFull();
+        compressOrEvictIfFull();
     }
 
     /**
      * Clears all counts and removes all unedited patterns, before retained entries are re-mined. Adds at most 400
      * patterns to {@link #changedCount}.
      */
-    public void reset() {
+    public void resetForRemining() {
         miner = newMiner();
         for (PatternRegistryEntry trackedPattern : List.copyOf(trackedPatterns.all())) {
             if (trackedPattern.isEdited()) {
@@ -302,7 +302,7 @@ public final class LogPatternRegistry {
     }
 
     /** The estimated heap usage. */
-    public long bytes() {
+    public long estimateHeapBytes() {
         return FIXED_BYTES + miner.bytes() + trackedPatterns.bytes();
     }
 }

@@ -133,7 +133,7 @@ final class NestedHeader {
     private static int columnEnd(String line, int from, int end) {
         int next = from;
         for (int depth = 0; next < end && (next == from || depth > 0 || line.charAt(next) > ' '); next++) {
-            depth += VariableMasker.nesting(line.charAt(next));
+            depth += VariableMasker.bracketDepthChange(line.charAt(next));
         }
         return next;
     }

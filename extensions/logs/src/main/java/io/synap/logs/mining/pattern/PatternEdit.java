@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's edit of patterns, as read by {@link LogPatternRegistry#edit}. Immutable.
+ * A user's edit of patterns, as read by {@link LogPatternRegistry#applyUserEdit}. Immutable.
  *
  * @param ids one pattern id, or several for a merge
  * @param name null to leave it unchanged

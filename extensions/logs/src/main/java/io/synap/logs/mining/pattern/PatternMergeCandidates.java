@@ -62,7 +62,7 @@ final class PatternMergeCandidates {
     static long layoutHash(int[] tokens) {
         int[] marks = new int[tokens.length];
         for (int i = 0; i < tokens.length; i++) {
-            marks[i] = LogMessageTokens.isMark(tokens[i]) ? tokens[i] : LogMessageTokens.ANY;
+            marks[i] = LogMessageTokens.isPunctuationOrKeyword(tokens[i]) ? tokens[i] : LogMessageTokens.ANY;
         }
         return LogMessageTokens.hash(marks, marks.length);
     }
@@ -90,12 +90,12 @@ final class PatternMergeCandidates {
         patterns.remove(pattern);
     }
 
-    void addWildcards(long positions) {
+    void addWildcardMask(long positions) {
         wildcardMasks = SmallHashSets.with(wildcardMasks, positions, WILDCARD_MASKS_MAX);
     }
 
     /** Keeps only the given patterns, clears the wildcard masks, and returns whether any pattern remains. */
-    boolean retain(Set<LogPattern> survivors) {
+    boolean retainAndResetMasks(Set<LogPattern> survivors) {
         wildcardMasks = SmallHashSets.NONE;
         cardinality = null;
         patterns.retainAll(survivors);
@@ -109,20 +109,20 @@ final class PatternMergeCandidates {
      * @param byTokens the wildcard patterns, keyed by token hash
      */
     @Nullable
-    LogPattern match(int[] tokens, Map<Long, LogPattern> byTokens) {
+    LogPattern matchAndMarkUsed(int[] tokens, Map<Long, LogPattern> byTokens) {
         LogPattern best = null;
-        int fewest = Integer.MAX_VALUE;
-        int[] wider = new int[tokens.length];
+        int fewestWildcards = Integer.MAX_VALUE;
+        int[] maskedTokens = new int[tokens.length];
         for (long positions : wildcardMasks) {
             int count = Long.bitCount(positions);
-            if (count > fewest) {
+            if (count > fewestWildcards) {
                 continue;
             }
-            Arrays.setAll(wider, i -> (positions >>> i & 1) == 0 ? tokens[i] : LogMessageTokens.ANY);
-            LogPattern candidate = byTokens.get(LogMessageTokens.hash(wider, wider.length));
-            if (candidate != null && (best == null || count < fewest || candidate.number() < best.number())) {
+            Arrays.setAll(maskedTokens, i -> (positions >>> i & 1) == 0 ? tokens[i] : LogMessageTokens.ANY);
+            LogPattern candidate = byTokens.get(LogMessageTokens.hash(maskedTokens, maskedTokens.length));
+            if (candidate != null && (best == null || count < fewestWildcards || candidate.number() < best.number())) {
                 best = candidate;
-                fewest = count;
+                fewestWildcards = count;
             }
         }
         if (best != null) {
@@ -180,7 +180,7 @@ final class PatternMergeCandidates {
         long routePositions = HttpRequestTokenizer.requestPositions(tokens);
         List<Neighbour> neighbours = new ArrayList<>();
         for (LogPattern pattern : patterns) {
-            long difference = difference(tokens, pattern.tokens(), wordPositions, routePositions, states);
+            long difference = differingPositions(tokens, pattern.tokens(), wordPositions, routePositions, states);
             if (difference != TOO_DIFFERENT && !pattern.isPinned()) {
                 neighbours.add(new Neighbour(pattern, difference));
             }
@@ -235,7 +235,7 @@ final class PatternMergeCandidates {
      * Returns a bit mask of the differing positions, or {@link #TOO_DIFFERENT} if they hold states or outnumber the
      * common words.
      */
-    private static long difference(
+    private static long differingPositions(
             int[] one, int[] other, long wordPositions, long routePositions, PatternTokenCardinality.States states) {
         long difference = 0;
         for (int from = 0; from < one.length; from += COMPARE_BATCH_TOKENS) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * pattern (user-edited or legacy) never merges. LRU eviction bounds the memory.
  */
 public final class PatternMiner {
-    /** The heap that an entry of {@link #byTokens} takes. */
+    /** The heap that an entry of {@link #patternsByTokenHash} takes. */
     static final int ENTRY_BYTES = 60;
 
     static final int LAYOUT_BYTES = 140;
@@ -42,9 +42,9 @@ public final class PatternMiner {
      * Patterns keyed by token hash, both of seen messages and of the patterns themselves, so that most messages need
      * one lookup.
      */
-    private final Map<Long, LogPattern> byTokens = new HashMap<>();
+    private final Map<Long, LogPattern> patternsByTokenHash = new HashMap<>();
 
-    private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
+    private final Map<Long, PatternMergeCandidates> candidatesByLayoutHash = new HashMap<>();
     private final SimilarPatternIndex similarIndex = new SimilarPatternIndex();
 
     /**
@@ -55,14 +55,14 @@ public final class PatternMiner {
 
     private long patternBytes;
     /**
-     * The heap size of patterns that were merged into others. {@link #byTokens} references them until the next
+     * The heap size of patterns that were merged into others. {@link #patternsByTokenHash} references them until the next
      * eviction.
      */
     private long mergedBytes;
 
     private long messageCount;
     private long createdCount;
-    private long evicted;
+    private long evictedCount;
 
     /**
      * @param bytesMax about how much heap it may use
@@ -98,33 +98,33 @@ public final class PatternMiner {
         LogMessageTokens tokens = masker.mask(text, 0);
         legacyPattern = legacyPatterns.isEmpty()
                 ? null
-                : legacyPatterns.find(text, message, body, byTokens.containsKey(tokens.hash()));
+                : legacyPatterns.find(text, message, body, patternsByTokenHash.containsKey(tokens.hash()));
         return legacyPattern != null ? legacyPattern : addTokenized(tokens);
     }
 
     private LogPattern addTokenized(LogMessageTokens tokens) {
         Long hash = tokens.hash();
-        LogPattern pattern = byTokens.get(hash);
+        LogPattern pattern = patternsByTokenHash.get(hash);
         if (pattern == null) {
             if (bytes() > bytesMax) {
-                evictOldest();
+                evictLeastRecentlyUsed();
             }
             pattern = matchOrCreate(tokens).current();
             pattern.addMessageHash(hash);
-            byTokens.put(hash, pattern);
+            patternsByTokenHash.put(hash, pattern);
         }
         // The cached pattern may have been merged; continue with the survivor.
         pattern = pattern.current();
         if (pattern.hintCountAtMergeCheck() != hints.size()) {
             // Hints learned from other patterns since the last check may enable a merge.
-            pattern = mergeAll(pattern, /* hasNoSimilar= */ false);
+            pattern = mergeUntilStable(pattern, /* hasNoSimilar= */ false);
         }
         pattern.markUsed(++messageCount);
         return pattern;
     }
 
     /** The tokens of the last message, which are valid until the next one. */
-    LogMessageTokens tokens() {
+    LogMessageTokens lastMessageTokens() {
         return masker.tokens();
     }
 
@@ -148,16 +148,16 @@ public final class PatternMiner {
                 + mergedBytes
                 + similarIndex.bytes()
                 + legacyPatterns.bytes()
-                + (long) (byTokens.size() + hints.size()) * ENTRY_BYTES
-                + (long) byLayout.size() * LAYOUT_BYTES;
+                + (long) (patternsByTokenHash.size() + hints.size()) * ENTRY_BYTES
+                + (long) candidatesByLayoutHash.size() * LAYOUT_BYTES;
     }
 
     /** The estimated heap usage after rebuilding the indexes without evicting any pattern. */
-    long retainedBytes() {
+    long bytesAfterIndexRebuild() {
         return patterns.stream().mapToLong(PatternMiner::retainedBytes).sum()
                 + similarIndex.bytes()
                 + (long) hints.size() * ENTRY_BYTES
-                + (long) byLayout.size() * LAYOUT_BYTES;
+                + (long) candidatesByLayoutHash.size() * LAYOUT_BYTES;
     }
 
     static long retainedBytes(LogPattern pattern) {
@@ -172,8 +172,8 @@ public final class PatternMiner {
     }
 
     /** The number of evicted patterns. */
-    public long evicted() {
-        return evicted;
+    public long evictedCount() {
+        return evictedCount;
     }
 
     private LogPattern matchOrCreate(LogMessageTokens tokens) {
@@ -187,14 +187,14 @@ public final class PatternMiner {
         TemplateDiff diff = similarIndex.find(pattern, /* isMessage= */ true, hints);
         // An existing template already has variables wherever the message differs. Reuse it and refresh its LRU
         // position.
-        if (diff != null && diff.isCertain() && diff.isCovered()) {
+        if (diff != null && diff.justifiesMergeAlone() && diff.isCoveredByExistingTemplate()) {
             similarIndex.add(diff.existing());
             return diff.existing();
         }
         createdCount++;
         patterns.add(pattern);
         addMergeCandidate(pattern);
-        return mergeAll(diff == null ? pattern : mergeSimilar(diff, pattern), diff == null);
+        return mergeUntilStable(diff == null ? pattern : mergeSimilar(diff, pattern), diff == null);
     }
 
     /**
@@ -202,12 +202,12 @@ public final class PatternMiner {
      *
      * @param hasNoSimilar whether the similarity search has just failed for this pattern
      */
-    private LogPattern mergeAll(LogPattern first, boolean hasNoSimilar) {
+    private LogPattern mergeUntilStable(LogPattern first, boolean hasNoSimilar) {
         LogPattern pattern = first;
         // Each merge removes a pattern, and can make the next one possible.
         for (boolean skipsSimilaritySearch = hasNoSimilar; !pattern.isPinned(); skipsSimilaritySearch = false) {
             PatternMergeCandidates.Merge merge =
-                    mergeCandidates(pattern.tokens()).findMerge(pattern);
+                    getOrCreateMergeCandidates(pattern.tokens()).findMerge(pattern);
             TemplateDiff diff = merge != null || skipsSimilaritySearch
                     ? null
                     : similarIndex.find(pattern, /* isMessage= */ false, hints);
@@ -226,17 +226,17 @@ public final class PatternMiner {
     /** Makes a pattern a candidate for merges. */
     private void addMergeCandidate(LogPattern pattern) {
         patternBytes += pattern.bytes();
-        mergeCandidates(pattern.tokens()).add(pattern);
+        getOrCreateMergeCandidates(pattern.tokens()).add(pattern);
         similarIndex.add(pattern);
     }
 
     private @Nullable LogPattern match(int[] tokens) {
-        PatternMergeCandidates mergeCandidates = byLayout.get(PatternMergeCandidates.layoutHash(tokens));
-        return mergeCandidates == null ? null : mergeCandidates.match(tokens, byTokens);
+        PatternMergeCandidates mergeCandidates = candidatesByLayoutHash.get(PatternMergeCandidates.layoutHash(tokens));
+        return mergeCandidates == null ? null : mergeCandidates.matchAndMarkUsed(tokens, patternsByTokenHash);
     }
 
-    private PatternMergeCandidates mergeCandidates(int[] tokens) {
-        return byLayout.computeIfAbsent(
+    private PatternMergeCandidates getOrCreateMergeCandidates(int[] tokens) {
+        return candidatesByLayoutHash.computeIfAbsent(
                 PatternMergeCandidates.layoutHash(tokens), layout -> new PatternMergeCandidates());
     }
 
@@ -246,13 +246,13 @@ public final class PatternMiner {
             legacyPatterns.add(pattern);
             return;
         }
-        byTokens.put(pattern.hash(), pattern);
+        patternsByTokenHash.put(pattern.hash(), pattern);
         for (long messageHash : pattern.messageHashes()) {
-            byTokens.putIfAbsent(messageHash, pattern);
+            patternsByTokenHash.putIfAbsent(messageHash, pattern);
         }
         if (pattern.wildcards() != 0) {
-            byTokens.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
-            mergeCandidates(pattern.tokens()).addWildcards(pattern.wildcards());
+            patternsByTokenHash.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
+            getOrCreateMergeCandidates(pattern.tokens()).addWildcardMask(pattern.wildcards());
         }
     }
 
@@ -264,22 +264,22 @@ public final class PatternMiner {
     }
 
     private LogPattern mergeSimilar(TemplateDiff diff, LogPattern pattern) {
-        return mergeIntoOldest(List.of(diff.existing(), pattern), diff::applyTo);
+        return mergeIntoOldest(List.of(diff.existing(), pattern), diff::applyMergeAndLearnValues);
     }
 
     private LogPattern mergeIntoOldest(List<LogPattern> group, Consumer<LogPattern> widening) {
         LogPattern oldest = Collections.min(group, Comparator.comparingLong(LogPattern::number));
         for (LogPattern pattern : group) {
             patternBytes -= pattern.bytes();
-            mergeCandidates(pattern.tokens()).remove(pattern);
+            getOrCreateMergeCandidates(pattern.tokens()).remove(pattern);
             similarIndex.remove(pattern);
             if (pattern.wildcards() != 0) {
-                byTokens.remove(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length));
+                patternsByTokenHash.remove(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length));
             }
             if (pattern != oldest) {
                 mergedBytes += pattern.bytes();
                 pattern.mergeInto(oldest);
-                retire(pattern);
+                removeAndNotify(pattern);
             }
         }
         widening.accept(oldest);
@@ -288,35 +288,37 @@ public final class PatternMiner {
         return oldest;
     }
 
-    private void retire(LogPattern pattern) {
+    private void removeAndNotify(LogPattern pattern) {
         patterns.remove(pattern);
         retiredListener.accept(pattern);
     }
 
     /** Evicts in LRU order down to 3/4 of the limit, to amortize the sort. */
-    private void evictOldest() {
-        List<LogPattern> byAge = new ArrayList<>(patterns);
-        byAge.sort(Comparator.comparingLong(LogPattern::lastUse));
+    private void evictLeastRecentlyUsed() {
+        List<LogPattern> lruOrder = new ArrayList<>(patterns);
+        lruOrder.sort(Comparator.comparingLong(LogPattern::lastUse));
         int count = 0;
-        for (long excess = retainedBytes() - bytesMax / 4 * 3; excess > 0 && count < byAge.size(); count++) {
-            excess -= retainedBytes(byAge.get(count));
+        for (long excess = bytesAfterIndexRebuild() - bytesMax / 4 * 3;
+                excess > 0 && count < lruOrder.size();
+                count++) {
+            excess -= retainedBytes(lruOrder.get(count));
         }
-        evict(byAge.subList(0, count));
+        evictAndRebuildIndexes(lruOrder.subList(0, count));
     }
 
     /**
      * Removes these patterns and rebuilds the indexes, dropping cached message hashes that token matching can recover.
      */
-    void evict(List<LogPattern> victims) {
+    void evictAndRebuildIndexes(List<LogPattern> victims) {
         for (LogPattern pattern : victims) {
             patternBytes -= pattern.bytes();
-            evicted++;
-            retire(pattern);
+            evictedCount++;
+            removeAndNotify(pattern);
         }
-        byLayout.values().removeIf(mergeCandidates -> !mergeCandidates.retain(patterns));
+        candidatesByLayoutHash.values().removeIf(mergeCandidates -> !mergeCandidates.retainAndResetMasks(patterns));
         similarIndex.retain(patterns);
         legacyPatterns.clear();
-        byTokens.clear();
+        patternsByTokenHash.clear();
         mergedBytes = 0;
         patterns.forEach(this::index);
     }

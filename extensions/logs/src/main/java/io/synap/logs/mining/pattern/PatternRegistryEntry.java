@@ -93,7 +93,7 @@ final class PatternRegistryEntry {
                 statistics.count(),
                 statistics.firstMillis(),
                 statistics.lastMillis(),
-                statistics.levels(),
+                statistics.countsByLevel(),
                 Arrays.stream(formerIds).mapToObj(SmallHashSets::toId).toList(),
                 splitFrom,
                 isEdited() ? overrides : null);
@@ -154,7 +154,7 @@ final class PatternRegistryEntry {
     /** Replaces the template with a more general one. This entry must be open. */
     void widen(String wider) {
         PatternStatistics statistics = statistics();
-        statistics.widen(tokenizedTemplate, wider);
+        statistics.adaptToWiderTemplate(tokenizedTemplate, wider);
         tokenizedTemplate = wider;
         open = newOpenState(statistics);
     }
@@ -162,8 +162,8 @@ final class PatternRegistryEntry {
     /** Takes over the statistics and ids of a more specific pattern. This entry must be open. */
     void absorb(PatternRegistryEntry other) {
         PatternStatistics otherStatistics = other.statistics();
-        otherStatistics.widen(other.tokenizedTemplate, tokenizedTemplate);
-        statistics().addAll(otherStatistics);
+        otherStatistics.adaptToWiderTemplate(other.tokenizedTemplate, tokenizedTemplate);
+        statistics().mergeAndConsume(otherStatistics);
         addFormerId(other.id);
         Arrays.stream(other.formerIds).forEach(this::addFormerId);
     }
@@ -226,6 +226,6 @@ final class PatternRegistryEntry {
                         : 0)
                 + (open == null
                         ? compressedStatistics.length
-                        : OPEN_BYTES + tokenizedTemplate.length() + open.statistics.bytes());
+                        : OPEN_BYTES + tokenizedTemplate.length() + open.statistics.estimateHeapBytes());
     }
 }

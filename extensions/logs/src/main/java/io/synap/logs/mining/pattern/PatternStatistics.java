@@ -42,7 +42,7 @@ final class PatternStatistics {
     /** The order of the levels is part of the stored format. */
     private static final List<String> LEVELS = PatternSummary.LEVELS;
 
-    private final long[] levels = new long[LEVELS.size()];
+    private final long[] levelCounts = new long[LEVELS.size()];
     private final PatternTimeline timeline = new PatternTimeline();
     /** The first example, followed by recent ones. */
     private final List<Example> examples = new ArrayList<>(1);
@@ -63,13 +63,13 @@ final class PatternStatistics {
      * @param timeMillis the entry's own timestamp; the receive time is used if it is 0 or less
      * @param body the entry's full text, which may be kept as an example
      */
-    void add(long timeMillis, long receivedMillis, String level, String body) {
+    void recordEntry(long timeMillis, long receivedMillis, String level, String body) {
         long time = timeMillis <= 0 ? receivedMillis : timeMillis;
         timeline.add(time, receivedMillis);
         // Ignore a far-future timestamp, which would freeze the last-seen time.
         long seenMillis = time - receivedMillis > PatternTimeline.NEAR_MILLIS ? receivedMillis : time;
         addOccurrences(seenMillis, seenMillis, 1);
-        levels[Math.max(0, LEVELS.indexOf(level))]++;
+        levelCounts[Math.max(0, LEVELS.indexOf(level))]++;
         // Sample the first entries, then one whenever the count reaches a power of two, and one per minute.
         if (count <= EXAMPLES_MAX || Long.bitCount(count) == 1 || receivedMillis / MINUTE_MILLIS != exampleMinute) {
             exampleMinute = receivedMillis / MINUTE_MILLIS;
@@ -97,10 +97,12 @@ final class PatternStatistics {
     }
 
     /** Counts the values that a message has at the positions whose bits are set. */
-    void addValues(LogMessageTokens tokens, long variablePositions) {
-        long rest = variablePositions;
-        for (int i = 0; i < VARIABLES_MAX && rest != 0; i++, rest &= rest - 1) {
-            int position = Long.numberOfTrailingZeros(rest);
+    void recordVariableValues(LogMessageTokens tokens, long variablePositions) {
+        long remainingPositions = variablePositions;
+        for (int i = 0;
+                i < VARIABLES_MAX && remainingPositions != 0;
+                i++, remainingPositions &= remainingPositions - 1) {
+            int position = Long.numberOfTrailingZeros(remainingPositions);
             getOrAddVariable(position).add(tokens.text(position, PatternVariableStats.CHARS_MAX), 1);
         }
     }
@@ -123,7 +125,7 @@ final class PatternStatistics {
      * Adapts the statistics to a wider (more general) template after a merge. Moves each variable to its position
      * there, and counts the literal text that became a variable as a value.
      */
-    void widen(String tokenizedTemplate, String widerTemplate) {
+    void adaptToWiderTemplate(String tokenizedTemplate, String widerTemplate) {
         String[] texts = TokenizedTemplate.split(tokenizedTemplate);
         // Position p of the wider template covers the former tokens from spans[p] up to, but excluding, spans[p + 1].
         int[] spans = TokenizedTemplate.spans(widerTemplate, tokenizedTemplate);
@@ -132,9 +134,11 @@ final class PatternStatistics {
         long formerStatsMask = positions;
         variables.clear();
         positions = 0;
-        long rest = TokenizedTemplate.variables(widerTemplate);
-        for (int i = 0; spans != null && count > 0 && i < VARIABLES_MAX && rest != 0; i++, rest &= rest - 1) {
-            int position = Long.numberOfTrailingZeros(rest);
+        long remainingPositions = TokenizedTemplate.variables(widerTemplate);
+        for (int i = 0;
+                spans != null && count > 0 && i < VARIABLES_MAX && remainingPositions != 0;
+                i++, remainingPositions &= remainingPositions - 1) {
+            int position = Long.numberOfTrailingZeros(remainingPositions);
             int from = spans[position];
             int to = spans[position + 1];
             // If the variable replaces anything but exactly one former variable, the replaced text counts as the value
@@ -152,24 +156,24 @@ final class PatternStatistics {
     }
 
     /** Merges all statistics except those of variables. */
-    void addCounts(PatternStatistics other) {
+    void mergeExceptVariables(PatternStatistics other) {
         if (other.count > 0) {
             addOccurrences(other.firstMillis, other.lastMillis, other.count);
         }
-        for (int i = 0; i < levels.length; i++) {
-            levels[i] += other.levels[i];
+        for (int i = 0; i < levelCounts.length; i++) {
+            levelCounts[i] += other.levelCounts[i];
         }
         timeline.addAll(other.timeline);
         other.examples.reversed().forEach(this::addExample);
     }
 
     /** Merges the statistics of a pattern with the same variables. The argument must not be used afterwards. */
-    void addAll(PatternStatistics other) {
-        addCounts(other);
-        long rest = other.positions;
+    void mergeAndConsume(PatternStatistics other) {
+        mergeExceptVariables(other);
+        long remainingPositions = other.positions;
         for (PatternVariableStats variable : other.variables) {
-            getOrAddVariable(Long.numberOfTrailingZeros(rest)).addAll(variable);
-            rest &= rest - 1;
+            getOrAddVariable(Long.numberOfTrailingZeros(remainingPositions)).addAll(variable);
+            remainingPositions &= remainingPositions - 1;
         }
     }
 
@@ -186,11 +190,11 @@ final class PatternStatistics {
     }
 
     /** Returns the non-zero entry counts by level name. */
-    Map<String, Long> levels() {
+    Map<String, Long> countsByLevel() {
         Map<String, Long> countsByLevel = new LinkedHashMap<>();
-        for (int i = 0; i < levels.length; i++) {
-            if (levels[i] > 0) {
-                countsByLevel.put(LEVELS.get(i), levels[i]);
+        for (int i = 0; i < levelCounts.length; i++) {
+            if (levelCounts[i] > 0) {
+                countsByLevel.put(LEVELS.get(i), levelCounts[i]);
             }
         }
         return countsByLevel;
@@ -210,20 +214,21 @@ final class PatternStatistics {
                 .toList();
     }
 
-    List<PatternVariableStats.Summary> variables(String tokenizedTemplate) {
+    List<PatternVariableStats.Summary> variableSummaries(String tokenizedTemplate) {
         List<PatternVariableStats.Summary> summaries = new ArrayList<>();
-        long rest = positions;
+        long remainingPositions = positions;
         for (PatternVariableStats variable : variables) {
             // Convert the token position to the variable's number in the template, counted from 1.
-            summaries.add(variable.summary(
-                    countBitsBelow(TokenizedTemplate.variables(tokenizedTemplate), Long.numberOfTrailingZeros(rest))
-                            + 1));
-            rest &= rest - 1;
+            summaries.add(variable.summary(countBitsBelow(
+                            TokenizedTemplate.variables(tokenizedTemplate),
+                            Long.numberOfTrailingZeros(remainingPositions))
+                    + 1));
+            remainingPositions &= remainingPositions - 1;
         }
         return summaries;
     }
 
-    int bytes() {
+    int estimateHeapBytes() {
         int bytes = FIXED_BYTES + timeline.bytes();
         for (Example example : examples) {
             bytes += EXAMPLE_BYTES + PatternStrings.bytes(example.text());
@@ -248,7 +253,7 @@ final class PatternStatistics {
         json.writeStartArray();
         json.writeNumber(firstMillis);
         json.writeNumber(lastMillis - firstMillis);
-        json.writeArray(levels, 0, levels.length);
+        json.writeArray(levelCounts, 0, levelCounts.length);
         timeline.write(json);
         json.writeNumber(exampleMinute);
         json.writeStartArray();
@@ -275,9 +280,9 @@ final class PatternStatistics {
         PatternStatistics statistics = new PatternStatistics();
         statistics.firstMillis = json.path(0).longValue();
         statistics.lastMillis = statistics.firstMillis + json.path(1).longValue();
-        for (int i = 0; i < statistics.levels.length; i++) {
-            statistics.levels[i] = json.path(2).path(i).longValue();
-            statistics.count += statistics.levels[i];
+        for (int i = 0; i < statistics.levelCounts.length; i++) {
+            statistics.levelCounts[i] = json.path(2).path(i).longValue();
+            statistics.count += statistics.levelCounts[i];
         }
         statistics.timeline.read(json.path(3));
         statistics.exampleMinute = json.path(4).longValue();

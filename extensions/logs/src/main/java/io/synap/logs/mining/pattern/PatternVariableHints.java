@@ -27,7 +27,7 @@ final class PatternVariableHints {
 
     /** Whether the token looks like a value, or has been seen as one. */
     boolean isValue(int token) {
-        return LogMessageTokens.isValue(token)
+        return LogMessageTokens.isProbableValue(token)
                 || (LogMessageTokens.isWord(token) && wordHashes.contains((long) LogMessageTokens.wordHash(token)));
     }
 

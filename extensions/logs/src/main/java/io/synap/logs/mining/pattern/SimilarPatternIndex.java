@@ -96,13 +96,18 @@ final class SimilarPatternIndex {
             TemplateDiff diff = TemplateDiff.of(candidate, pattern, hints);
             // Certain means that the two templates alone justify a merge. Covered means that the candidate already has
             // a variable at every difference.
-            if (diff.isCertain() && diff.isCovered() && (isMessage || !candidate.isPinned())) {
+            if (diff.justifiesMergeAlone()
+                    && diff.isCoveredByExistingTemplate()
+                    && (isMessage || !candidate.isPinned())) {
                 return diff;
             }
-            if (best == null && !candidate.isPinned() && (diff.isCertain() || diff.isLikely())) {
+            if (best == null
+                    && !candidate.isPinned()
+                    && (diff.justifiesMergeAlone() || diff.justifiesMergeWithThirdTemplate())) {
                 // A merge that is only likely needs confirmation: an earlier candidate must have differed at the same
                 // positions.
-                best = diff.isCertain() || SmallHashSets.indexOf(likelyHunkPositions, diff.hunkPositions()) >= 0
+                best = diff.justifiesMergeAlone()
+                                || SmallHashSets.indexOf(likelyHunkPositions, diff.hunkPositions()) >= 0
                         ? diff
                         : null;
                 likelyHunkPositions = SmallHashSets.with(likelyHunkPositions, diff.hunkPositions(), DIFFS_MAX);

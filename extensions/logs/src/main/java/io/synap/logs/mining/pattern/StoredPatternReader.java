@@ -47,8 +47,8 @@ public final class StoredPatternReader {
      */
     private static final int RECENT_EVENTS = 400;
 
-    private final Supplier<Stream<byte[]>> stored;
-    private final Supplier<Stream<byte[]>> recent;
+    private final Supplier<Stream<byte[]>> allStoredPatterns;
+    private final Supplier<Stream<byte[]>> recentlyStoredPatterns;
 
     public StoredPatternReader(LogProjectRooms rooms) {
         this(
@@ -56,9 +56,9 @@ public final class StoredPatternReader {
                 () -> rooms.latestPatterns(RECENT_EVENTS).map(RoomEvent::value));
     }
 
-    StoredPatternReader(Supplier<Stream<byte[]>> stored, Supplier<Stream<byte[]>> recent) {
-        this.stored = stored;
-        this.recent = recent;
+    StoredPatternReader(Supplier<Stream<byte[]>> allStoredPatterns, Supplier<Stream<byte[]>> recentlyStoredPatterns) {
+        this.allStoredPatterns = allStoredPatterns;
+        this.recentlyStoredPatterns = recentlyStoredPatterns;
     }
 
     /**
@@ -85,14 +85,14 @@ public final class StoredPatternReader {
 
     /** Streams all patterns. A pattern that changes during the scan can appear twice; the later version wins. */
     public Stream<PatternSummary> summaries() {
-        return summaries(stored.get().map(StoredPattern::readHead));
+        return summaries(allStoredPatterns.get().map(StoredPattern::readHead));
     }
 
     /** Keeps the summaries of all patterns on the heap: about 250 bytes and the template of each. */
     public PatternLookup loadLookup() {
         PatternIdRedirects redirects = new PatternIdRedirects();
         Map<String, PatternSummary> all = new HashMap<>();
-        summaries(stored.get().map(StoredPattern::readHead).map(redirects::add))
+        summaries(allStoredPatterns.get().map(StoredPattern::readHead).map(redirects::add))
                 .forEach(pattern -> all.put(pattern.id(), pattern));
         return new PatternLookup(all, redirects.byFormerId());
     }
@@ -103,13 +103,14 @@ public final class StoredPatternReader {
      */
     public UnaryOperator<String> currentIdResolver() {
         PatternIdRedirects redirects = new PatternIdRedirects();
-        stored.get().map(StoredPattern::readHead).forEach(redirects::add);
+        allStoredPatterns.get().map(StoredPattern::readHead).forEach(redirects::add);
         return new PatternLookup(Map.of(), redirects.byFormerId())::idOf;
     }
 
     /** The counts over time of the patterns that were seen from this time on. The parts of a merged pattern come one by one. */
-    public Stream<PatternActivity> activeSince(long millis) {
-        return stored.get()
+    public Stream<PatternActivity> activityOfPatternsSeenSince(long millis) {
+        return allStoredPatterns
+                .get()
                 .filter(pattern -> StoredPattern.readHead(pattern).lastSeenMs() >= millis)
                 .map(StoredPattern::read)
                 .map(pattern -> new PatternActivity(
@@ -122,7 +123,8 @@ public final class StoredPatternReader {
 
     /** Streams all patterns with their ids and an example. A pattern that changes during the scan can appear twice. */
     public Stream<PatternWithExample> allWithExamples() {
-        Stream<PatternWithExample.Part> all = stored.get()
+        Stream<PatternWithExample.Part> all = allStoredPatterns
+                .get()
                 .map(pattern -> new PatternWithExample.Part(
                         StoredPattern.readHead(pattern), () -> StoredPattern.read(pattern)));
         return groupMergedParts(all, PatternWithExample.Part::head).map(PatternWithExample::of);
@@ -134,12 +136,12 @@ public final class StoredPatternReader {
      * @throws SynapException PATTERN_NOT_FOUND
      */
     public PatternWithExample getWithExample(String id) {
-        return withExample(existingParts(id));
+        return withExample(requireParts(id));
     }
 
     /** Returns the pattern that an id resolves to, or empty if there is none. */
     public Optional<PatternWithExample> find(String id) {
-        return Optional.of(parts(id)).filter(parts -> !parts.isEmpty()).map(StoredPatternReader::withExample);
+        return Optional.of(resolveParts(id)).filter(parts -> !parts.isEmpty()).map(StoredPatternReader::withExample);
     }
 
     private static PatternWithExample withExample(List<StoredPattern> parts) {
@@ -172,8 +174,8 @@ public final class StoredPatternReader {
         return Stream.concat(unmerged, merged);
     }
 
-    private List<StoredPattern> existingParts(String id) {
-        List<StoredPattern> parts = parts(id);
+    private List<StoredPattern> requireParts(String id) {
+        List<StoredPattern> parts = resolveParts(id);
         if (parts.isEmpty()) {
             throw notFound(id);
         }
@@ -191,27 +193,27 @@ public final class StoredPatternReader {
 
     /** @param view renders the summary fields shared with listings */
     public ObjectNode details(String id, Function<PatternWithExample, ObjectNode> view) {
-        List<StoredPattern> parts = existingParts(id);
+        List<StoredPattern> parts = requireParts(id);
         ObjectNode json = view.apply(withExample(parts));
-        PatternStatistics sum = new PatternStatistics();
+        PatternStatistics combinedStatistics = new PatternStatistics();
         List<Part> partDetails = new ArrayList<>();
         for (StoredPattern pattern : parts) {
             StoredPattern.Head head = pattern.head();
             PatternStatistics statistics = PatternStatistics.decompress(pattern.statistics());
-            sum.addCounts(statistics);
+            combinedStatistics.mergeExceptVariables(statistics);
             // The head's pieces are its tokenized template.
             partDetails.add(new Part(
                     head.id(),
                     TokenizedTemplate.template(head.pieces()),
                     head.count(),
-                    statistics.variables(head.pieces())));
+                    statistics.variableSummaries(head.pieces())));
         }
-        Set<String> formerIds = ids(parts);
+        Set<String> formerIds = currentAndFormerIds(parts);
         formerIds.remove(json.path("id").asText());
         boolean isMerged = parts.size() > 1;
         return json.setAll(SnakeCaseJson.object(new Details(
-                sum.timeline(),
-                sum.examples(),
+                combinedStatistics.timeline(),
+                combinedStatistics.examples(),
                 isMerged ? List.of() : partDetails.getFirst().variables(),
                 isMerged ? partDetails : List.of(),
                 formerIds)));
@@ -221,13 +223,13 @@ public final class StoredPatternReader {
      * The ids that the records of a pattern can have: its own, and those of the patterns that were merged into it. For an id
      * that leads to no pattern, such as an evicted one, it is that id alone.
      */
-    public Set<String> ids(String id) {
-        Set<String> ids = ids(parts(id));
+    public Set<String> currentAndFormerIds(String id) {
+        Set<String> ids = currentAndFormerIds(resolveParts(id));
         ids.add(id);
         return ids;
     }
 
-    private static Set<String> ids(List<StoredPattern> parts) {
+    private static Set<String> currentAndFormerIds(List<StoredPattern> parts) {
         Set<String> ids = new TreeSet<>();
         for (StoredPattern pattern : parts) {
             ids.add(pattern.head().id());
@@ -240,12 +242,12 @@ public final class StoredPatternReader {
      * Returns the pattern that an id resolves to, or all parts of a merged pattern in id order; empty for an unknown
      * id.
      */
-    private List<StoredPattern> parts(String id) {
-        List<StoredPattern> parts = scanForParts(id, recent.get());
+    private List<StoredPattern> resolveParts(String id) {
+        List<StoredPattern> parts = scanForParts(id, recentlyStoredPatterns.get());
         boolean isComplete = parts.size() == 1
                 && parts.getFirst().head().id().equals(id)
                 && !parts.getFirst().head().editsOrNone().inMerge();
-        return isComplete ? parts : scanForParts(id, stored.get());
+        return isComplete ? parts : scanForParts(id, allStoredPatterns.get());
     }
 
     private static List<StoredPattern> scanForParts(String id, Stream<byte[]> patterns) {

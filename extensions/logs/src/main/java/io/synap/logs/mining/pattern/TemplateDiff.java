@@ -2,7 +2,7 @@ package io.synap.logs.mining.pattern;
 
 import static io.synap.logs.mining.pattern.LogMessageTokens.ANY;
 import static io.synap.logs.mining.pattern.LogMessageTokens.isSameConstant;
-import static io.synap.logs.mining.pattern.LogMessageTokens.isVariable;
+import static io.synap.logs.mining.pattern.LogMessageTokens.isVariableOrWildcard;
 import static io.synap.logs.mining.pattern.WildcardSpans.range;
 import static java.lang.Long.bitCount;
 
@@ -62,7 +62,7 @@ final class TemplateDiff {
         }
 
         boolean isLikelyValue() {
-            return length() == 1 && LogMessageTokens.isValue(pattern.tokens()[from]);
+            return length() == 1 && LogMessageTokens.isProbableValue(pattern.tokens()[from]);
         }
 
         boolean isAllVariables() {
@@ -77,7 +77,7 @@ final class TemplateDiff {
          * Whether this side has one to three tokens and starts with a word of this class. The first word of a longer
          * text says little about its meaning.
          */
-        boolean startsWith(WordClass words) {
+        boolean isShortPhraseStartingWith(WordClass words) {
             return length() > 0 && length() <= 3 && words.contains(pattern.tokens()[from]);
         }
     }
@@ -134,13 +134,14 @@ final class TemplateDiff {
         // First try to match the existing template like a glob, in which a variable can span several tokens. The result
         // is null if that fails.
         int[] starts = WildcardSpans.of(left, right, right.length);
-        diff.score(starts != null ? alignBySpans(left, starts) : align(left, left.length, right, right.length));
+        diff.collectAndScoreHunks(
+                starts != null ? alignBySpans(left, starts) : align(left, left.length, right, right.length));
         int queryStart = existing.roles().queryStart();
         int otherQueryStart = other.roles().queryStart();
         // Both templates end in SQL. Align only the text before it, so that the queries form a single hunk.
-        if (!diff.isCertain() && queryStart < left.length && otherQueryStart < right.length) {
+        if (!diff.justifiesMergeAlone() && queryStart < left.length && otherQueryStart < right.length) {
             diff = new TemplateDiff(existing, other, hints);
-            diff.score(align(left, queryStart, right, otherQueryStart));
+            diff.collectAndScoreHunks(align(left, queryStart, right, otherQueryStart));
         }
         return diff;
     }
@@ -152,7 +153,7 @@ final class TemplateDiff {
      */
     private static int[] alignBySpans(int[] left, int[] starts) {
         int[] alignment = new int[left.length];
-        Arrays.setAll(alignment, i -> isVariable(left[i]) ? -1 : starts[i]);
+        Arrays.setAll(alignment, i -> isVariableOrWildcard(left[i]) ? -1 : starts[i]);
         return alignment;
     }
 
@@ -161,7 +162,10 @@ final class TemplateDiff {
      * {@code right}, or -1.
      */
     private static int[] align(int[] left, int end, int[] right, int otherEnd) {
-        if (end > 0 && otherEnd > 0 && LogMessageTokens.isMark(left[end - 1]) && left[end - 1] == right[otherEnd - 1]) {
+        if (end > 0
+                && otherEnd > 0
+                && LogMessageTokens.isPunctuationOrKeyword(left[end - 1])
+                && left[end - 1] == right[otherEnd - 1]) {
             // The last bracket must not pair with an inner one.
             int[] alignment = align(left, end - 1, right, otherEnd - 1);
             alignment[end - 1] = otherEnd - 1;
@@ -172,14 +176,15 @@ final class TemplateDiff {
         for (int i = end - 1; i >= 0; i--) {
             for (int j = otherEnd - 1, cell = i * width + j; j >= 0; j--, cell--) {
                 int skipping = Math.max(weights[cell + 1], weights[cell + width]);
-                weights[cell] = (short) Math.max(skipping, weights[cell + width + 1] + weight(left[i], right[j]));
+                weights[cell] =
+                        (short) Math.max(skipping, weights[cell + width + 1] + alignmentScore(left[i], right[j]));
             }
         }
         int[] alignment = new int[left.length];
         Arrays.fill(alignment, -1);
         for (int i = 0, j = 0; i < end && j < otherEnd; ) {
             int cell = i * width + j;
-            if (weights[cell] == weights[cell + width + 1] + weight(left[i], right[j])) {
+            if (weights[cell] == weights[cell + width + 1] + alignmentScore(left[i], right[j])) {
                 alignment[i] = isSameConstant(left[i], right[j]) ? j : -1;
                 i++;
                 j++;
@@ -196,11 +201,11 @@ final class TemplateDiff {
      * The alignment score of a token pair: equal words rank above equal punctuation, and both above a substituted word
      * or variable.
      */
-    private static int weight(int left, int right) {
+    private static int alignmentScore(int left, int right) {
         if (isSameConstant(left, right)) {
             return LogMessageTokens.isWord(left) ? 4 : 3;
         }
-        return LogMessageTokens.isMark(left) || LogMessageTokens.isMark(right) ? 0 : 1;
+        return LogMessageTokens.isPunctuationOrKeyword(left) || LogMessageTokens.isPunctuationOrKeyword(right) ? 0 : 1;
     }
 
     /**
@@ -208,7 +213,7 @@ final class TemplateDiff {
      *
      * @param alignment each existing token's index in the other template, or -1
      */
-    private void score(int[] alignment) {
+    private void collectAndScoreHunks(int[] alignment) {
         int commonValueWords = 0;
         for (int i = 0, from = 0, otherFrom = 0; i <= alignment.length; i++) {
             int alignedIndex = i == alignment.length ? other.tokens().length : alignment[i];
@@ -246,18 +251,21 @@ final class TemplateDiff {
             return COST_VALUE;
         }
         int cost = Math.max(substitutionCost(left, right), substitutionCost(right, left));
-        if (isQuery(left) && isQuery(right)) {
+        if (isTrailingSql(left) && isTrailingSql(right)) {
             return Math.min(
                     cost,
                     isLearnedWildcard(left) || isLearnedWildcard(right)
                             ? COST_WORD_FOR_VARIABLE
                             : costRequiringThirdTemplate());
         }
-        boolean addsKey = differInKeys(left, right) && !isLongRecord && !absorbsKeys(left) && !absorbsKeys(right);
+        boolean addsKey = differInKeys(left, right)
+                && !isLongRecord
+                && !isWildcardBeyondSingleValue(left)
+                && !isWildcardBeyondSingleValue(right);
         return addsKey ? Math.max(cost, costRequiringThirdTemplate()) : cost;
     }
 
-    /** A cost that fails {@link #isCertain} but still passes {@link #isLikely}. */
+    /** A cost that fails {@link #justifiesMergeAlone} but still passes {@link #justifiesMergeWithThirdTemplate}. */
     private int costRequiringThirdTemplate() {
         return commonWords + 1;
     }
@@ -268,7 +276,7 @@ final class TemplateDiff {
     }
 
     /** Whether the side is a learned wildcard that covers more than the value of one key. */
-    private static boolean absorbsKeys(Side side) {
+    private static boolean isWildcardBeyondSingleValue(Side side) {
         return isLearnedWildcard(side) && (side.length() > 1 || side.precedingToken() != '=');
     }
 
@@ -278,10 +286,12 @@ final class TemplateDiff {
                 left.length() == 1 && right.length() == 1 && left.variableCount() + right.variableCount() == 0;
         return addsFailure(left, right)
                 || addsFailure(right, left)
-                || (areWords && left.startsWith(WordClass.FAILURE) != right.startsWith(WordClass.FAILURE))
-                || (left.startsWith(WordClass.OPPOSITE)
-                        && right.startsWith(WordClass.OPPOSITE)
-                        && !isFlagOfRecord(left));
+                || (areWords
+                        && left.isShortPhraseStartingWith(WordClass.FAILURE)
+                                != right.isShortPhraseStartingWith(WordClass.FAILURE))
+                || (left.isShortPhraseStartingWith(WordClass.OPPOSITE)
+                        && right.isShortPhraseStartingWith(WordClass.OPPOSITE)
+                        && !isLiteralInLongMessage(left));
     }
 
     /** Whether only this one of the messages reports a failure, as with a further "(failed)" or error=7. */
@@ -293,8 +303,9 @@ final class TemplateDiff {
         return Arrays.stream(side.pattern().tokens(), side.from(), side.to()).anyMatch(WordClass.FAILURE::contains);
     }
 
-    private static boolean isFlagOfRecord(Side side) {
-        return side.startsWith(WordClass.LITERAL) && side.pattern().tokens().length >= RECORD_TOKENS_MIN;
+    private static boolean isLiteralInLongMessage(Side side) {
+        return side.isShortPhraseStartingWith(WordClass.LITERAL)
+                && side.pattern().tokens().length >= RECORD_TOKENS_MIN;
     }
 
     private static boolean isLearnedWildcard(Side side) {
@@ -302,7 +313,7 @@ final class TemplateDiff {
     }
 
     /** Whether the side ends its template in SQL, and includes no literal word from before the SQL. */
-    private static boolean isQuery(Side side) {
+    private static boolean isTrailingSql(Side side) {
         return side.pattern().roles().queryStart() < side.to()
                 && (side.statementWords() & range(0, side.pattern().roles().queryStart())) == 0
                 && side.to() == side.pattern().tokens().length;
@@ -353,12 +364,12 @@ final class TemplateDiff {
     }
 
     /** Whether these two templates alone are enough evidence to merge. */
-    boolean isCertain() {
+    boolean justifiesMergeAlone() {
         return totalCost <= commonWords;
     }
 
     /** Whether a merge is justified once a third template differs at the same positions. */
-    boolean isLikely() {
+    boolean justifiesMergeWithThirdTemplate() {
         return totalCost <= 2 * commonWords;
     }
 
@@ -372,7 +383,7 @@ final class TemplateDiff {
     }
 
     /** Whether the existing template already has variables at every difference, so it need not change. */
-    boolean isCovered() {
+    boolean isCoveredByExistingTemplate() {
         // A hunk past the token limit is ignored, because the template cannot grow.
         return hunks.stream()
                 .allMatch(hunk ->
@@ -380,7 +391,7 @@ final class TemplateDiff {
     }
 
     /** Gives a pattern the common tokens, with a variable for each hunk. */
-    void applyTo(LogPattern target) {
+    void applyMergeAndLearnValues(LogPattern target) {
         String[] otherTexts = TokenizedTemplate.split(other.tokenizedTemplate());
         List<String> tokenTexts = new ArrayList<>(List.of(TokenizedTemplate.split(existing.tokenizedTemplate())));
         List<Integer> tokens =
@@ -391,7 +402,9 @@ final class TemplateDiff {
             int otherFrom = hunk.other().from();
             // Sides of equal length without punctuation are generalized token by token. Any other hunk collapses to a
             // wildcard.
-            if (side.length() == hunk.other().length() && !hasMark(side) && !hasMark(hunk.other())) {
+            if (side.length() == hunk.other().length()
+                    && !hasPunctuationOrKeyword(side)
+                    && !hasPunctuationOrKeyword(hunk.other())) {
                 for (int i = side.from(); i < side.to(); i++) {
                     if (existing.tokens()[i] != other.tokens()[otherFrom + i - side.from()]) {
                         hints.learnValues(target, existing.tokens(), 1L << i);
@@ -408,7 +421,9 @@ final class TemplateDiff {
             tokens.add(side.from(), ANY);
             tokenTexts.add(side.from(), tokenText);
             if (side.precedingToken() == '='
-                    && (differInKeys(side, hunk.other()) || absorbsKeys(side) || absorbsKeys(hunk.other()))) {
+                    && (differInKeys(side, hunk.other())
+                            || isWildcardBeyondSingleValue(side)
+                            || isWildcardBeyondSingleValue(hunk.other()))) {
                 // The first wildcard is the key's value; a second one stands for the optional key=value pairs after it.
                 tokens.add(side.from() + 1, ANY);
                 tokenTexts.add(side.from() + 1, placeholderFor(" "));
@@ -425,8 +440,9 @@ final class TemplateDiff {
                 TokenizedTemplate.join(tokenTexts.subList(0, count).toArray(String[]::new)));
     }
 
-    private static boolean hasMark(Side side) {
-        return Arrays.stream(side.pattern().tokens(), side.from(), side.to()).anyMatch(LogMessageTokens::isMark);
+    private static boolean hasPunctuationOrKeyword(Side side) {
+        return Arrays.stream(side.pattern().tokens(), side.from(), side.to())
+                .anyMatch(LogMessageTokens::isPunctuationOrKeyword);
     }
 
     private static String placeholderFor(String tokenText) {

@@ -1,6 +1,6 @@
 package io.synap.logs.mining.pattern;
 
-import static io.synap.logs.mining.pattern.LogMessageTokens.isVariable;
+import static io.synap.logs.mining.pattern.LogMessageTokens.isVariableOrWildcard;
 import static io.synap.logs.mining.pattern.LogMessageTokens.isWord;
 
 /**
@@ -72,23 +72,24 @@ record TokenRoles(
             for (int i = 0; i < tokens.length; i++) {
                 joinedColonCount += followsJoinedKey(i) ? 1 : 0;
                 pairCount += tokens[i] == '=' ? 1 : 0;
-                colonCount += tokens[i] == ':' && isWord(tokenAt(i - 1)) && !touchesPrevious(i + 1) ? 1 : 0;
+                colonCount += tokens[i] == ':' && isWord(tokenAt(i - 1)) && !hasNoLeadingSpace(i + 1) ? 1 : 0;
             }
-            long open = 0;
+            long unclosedAngleBrackets = 0;
             for (int i = 0; i < tokens.length; i++) {
                 separatorCount += isSeparator(i) ? 1 : 0;
                 // Angle brackets pair up only if they enclose one token or touch their content. This excludes
                 // comparisons and arrows.
                 if (tokens[i] == '<'
                         && (tokenAt(i + 2) == '>'
-                                || (touchesPrevious(i + 1) && !LogMessageTokens.isMark(tokenAt(i + 1))))) {
-                    open |= 1L << i;
+                                || (hasNoLeadingSpace(i + 1)
+                                        && !LogMessageTokens.isPunctuationOrKeyword(tokenAt(i + 1))))) {
+                    unclosedAngleBrackets |= 1L << i;
                 } else if (tokens[i] == '>'
-                        && open != 0
+                        && unclosedAngleBrackets != 0
                         && (tokenAt(i - 2) == '<'
-                                || (touchesPrevious(i) && tokenAt(i - 1) != '-' && tokenAt(i - 1) != '='))) {
-                    angleBrackets |= Long.highestOneBit(open) | 1L << i;
-                    open ^= Long.highestOneBit(open);
+                                || (hasNoLeadingSpace(i) && tokenAt(i - 1) != '-' && tokenAt(i - 1) != '='))) {
+                    angleBrackets |= Long.highestOneBit(unclosedAngleBrackets) | 1L << i;
+                    unclosedAngleBrackets ^= Long.highestOneBit(unclosedAngleBrackets);
                 }
             }
         }
@@ -112,7 +113,7 @@ record TokenRoles(
                             ? 1L << i
                             : 0;
                 } else {
-                    classify(i, depth > 0);
+                    classifyWord(i, depth > 0);
                 }
             }
             if (tokens.length > 0 && NestedHeader.codeEnd(tokenTexts[0], 0) > 0) {
@@ -127,7 +128,7 @@ record TokenRoles(
                     words, values, names, events, fixed, queryStart, bloomFilter(required), bloomFilter(words));
         }
 
-        private void classify(int index, boolean isInBrackets) {
+        private void classifyWord(int index, boolean isInBrackets) {
             long bit = 1L << index;
             String word = tokenTexts[index].strip();
             boolean isFirstLiteralWord = (words & ~values) == 0;
@@ -138,9 +139,9 @@ record TokenRoles(
             words |= bit;
             // These words identify the event: an exception class, a message type as in "sent ACK", the value in
             // "event=login", and a capitalized first field of a delimited list.
-            if (isException(word)
+            if (isExceptionClassName(word)
                     || (WordClass.TRANSFER.contains(tokenAt(index - 1))
-                            && LogMessageTokens.isValue(tokens[index])
+                            && LogMessageTokens.isProbableValue(tokens[index])
                             && !isInBrackets)
                     || (tokenAt(index - 1) == '=' && WordClass.TYPE_KEY.contains(tokenAt(index - 2)) && !isInBrackets)
                     || (isDelimitedField && words == bit && Character.isUpperCase(word.charAt(0)))) {
@@ -150,9 +151,9 @@ record TokenRoles(
             } else if (isKey(index)) {
                 // A record's keys can be optional, so they count as names rather than required words.
                 names |= pairCount >= RECORD_PAIRS_MIN && !isFirstLiteralWord ? bit : 0;
-            } else if (!LogMessageTokens.isValue(tokens[index]) && isEvent(index, word)) {
+            } else if (!LogMessageTokens.isProbableValue(tokens[index]) && isEventWord(index, word)) {
                 events |= bit;
-            } else if (!isFirstLiteralWord && isName(index, word)) {
+            } else if (!isFirstLiteralWord && isLabeledOrIdentifier(index, word)) {
                 names |= bit;
             }
         }
@@ -161,7 +162,7 @@ record TokenRoles(
          * Whether the word is an exception class name. Words that start with E are excluded, which rules out plain
          * "Error" and "Exception".
          */
-        private static boolean isException(String word) {
+        private static boolean isExceptionClassName(String word) {
             return (word.endsWith("Exception") || word.endsWith("Error"))
                     && !word.startsWith("E")
                     && word.indexOf(' ') < 0;
@@ -177,8 +178,9 @@ record TokenRoles(
          */
         private boolean isValue(int index) {
             // The shifts test whether the previous position is in the values mask.
-            boolean followsValue =
-                    isVariable(tokenAt(index - 1)) ? tokenAt(index - 2) == '=' : (values << 1 >>> index & 1) != 0;
+            boolean followsValue = isVariableOrWildcard(tokenAt(index - 1))
+                    ? tokenAt(index - 2) == '='
+                    : (values << 1 >>> index & 1) != 0;
             return !isKey(index)
                     && (tokenAt(index - 1) == '='
                             || (followsValue && pairCount >= RECORD_PAIRS_MIN && (isKey(index + 1) || isKey(index + 2)))
@@ -193,9 +195,9 @@ record TokenRoles(
         /** Whether the token follows a key and a colon with no space, like "idle" in "state:idle". */
         private boolean followsJoinedKey(int index) {
             return tokenAt(index - 1) == ':'
-                    && touchesPrevious(index)
+                    && hasNoLeadingSpace(index)
                     && isWord(tokenAt(index - 2))
-                    && !(tokenAt(index - 3) == ':' && touchesPrevious(index - 2))
+                    && !(tokenAt(index - 3) == ':' && hasNoLeadingSpace(index - 2))
                     && tokenAt(index) != ':'
                     && tokenAt(index + 1) != ':';
         }
@@ -213,7 +215,7 @@ record TokenRoles(
          * Whether the word describes what happened: a listed verb or state, or a longer word in -ed or -ing that does
          * not follow a label.
          */
-        private boolean isEvent(int index, String word) {
+        private boolean isEventWord(int index, String word) {
             return WordClass.EVENT.contains(tokens[index])
                     || WordClass.FAILURE.contains(tokens[index])
                     || WordClass.OPPOSITE.contains(tokens[index])
@@ -222,7 +224,7 @@ record TokenRoles(
                             && !WordClass.LABEL.contains(tokenAt(index - 1)));
         }
 
-        private boolean isName(int index, String word) {
+        private boolean isLabeledOrIdentifier(int index, String word) {
             return WordClass.LABEL.contains(tokenAt(index - 1)) || isIdentifier(word);
         }
 
@@ -252,11 +254,11 @@ record TokenRoles(
          */
         private boolean isSeparator(int index) {
             return (tokenAt(index) == ',' || tokenAt(index) == ';' || (tokenAt(index) == '|' && pairCount == 0))
-                    && touchesPrevious(index + 1);
+                    && hasNoLeadingSpace(index + 1);
         }
 
         /** Whether the token has no leading space. */
-        private boolean touchesPrevious(int index) {
+        private boolean hasNoLeadingSpace(int index) {
             return index < tokens.length && !tokenTexts[index].startsWith(" ");
         }
 

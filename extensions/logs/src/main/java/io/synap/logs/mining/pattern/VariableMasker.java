@@ -38,7 +38,7 @@ final class VariableMasker {
 
     private static final KeywordSet UNITS =
             new KeywordSet("b kb mb gb tb kib mib gib tib byte bytes ns us ms s sec secs %");
-    private static final KeywordSet ZONES =
+    private static final KeywordSet TIME_ZONE_WORDS =
             new KeywordSet("utc gmt cet cest est edt cst cdt mst mdt pst pdt bst ist jst am pm");
     private static final KeywordSet FAILURE_WORDS = new KeywordSet(
             "not cannot unable invalid error errors fail fails failed failure exception reason cause because");
@@ -52,19 +52,19 @@ final class VariableMasker {
     private boolean keepsDottedNames;
 
     /** Whether a failure keyword has been seen in this message. */
-    private boolean hasFailure;
+    private boolean hasSeenFailureKeyword;
     /** Whether a word ending in a lower-case letter has been seen in this message. */
-    private boolean hasLowerCase;
+    private boolean hasSeenLowerCaseWord;
 
     private int openBrackets;
 
     /** Whether the rules of {@link LogPattern#VERSION} 1 apply: nested headers, requests and quoted messages. */
     private boolean readsStructure;
 
-    private boolean hasStructure;
+    private boolean differsFromLegacyTokenization;
 
     /** Whether an HTTP request has been read in this message, so that the rest consists of access log fields. */
-    private boolean hasRequest;
+    private boolean isAfterHttpRequest;
 
     static boolean isBlank(char character) {
         return character == ' ' || Character.isISOControl(character);
@@ -81,7 +81,7 @@ final class VariableMasker {
     /** The tokens of the message that starts at this place of the line. They are valid until the next call. */
     LogMessageTokens mask(String text, int from) {
         int messageStart = NestedHeader.messageStart(text, from);
-        hasStructure = messageStart > from;
+        differsFromLegacyTokenization = messageStart > from;
         return mask(text, messageStart, /* readingStructure= */ true);
     }
 
@@ -91,8 +91,8 @@ final class VariableMasker {
     }
 
     /** Whether version 0 rules would tokenize the last message differently. */
-    boolean hasStructure() {
-        return hasStructure;
+    boolean differsFromLegacyTokenization() {
+        return differsFromLegacyTokenization;
     }
 
     /** Tokenizes by the version 0 rules. Stored patterns depend on the result, so it must never change. */
@@ -116,9 +116,9 @@ final class VariableMasker {
     private void tokenize(boolean keepingNames) {
         keepsDottedNames = keepingNames;
         hasDottedNames = false;
-        hasFailure = false;
-        hasLowerCase = false;
-        hasRequest = false;
+        hasSeenFailureKeyword = false;
+        hasSeenLowerCaseWord = false;
+        isAfterHttpRequest = false;
         openBrackets = 0;
         tokens.reset(line);
         for (int next = start; next < end && !tokens.isFull(); ) {
@@ -137,19 +137,19 @@ final class VariableMasker {
 
     /** Reads a message code, HTTP request or quoted message. Returns {@code from} if none starts here. */
     private int readStructure(int from, char first) {
-        if (hasRequest) {
-            return charAt(from - 1) == ' ' ? readRequestField(from, first) : from;
+        if (isAfterHttpRequest) {
+            return charAt(from - 1) == ' ' ? readAccessLogField(from, first) : from;
         }
         int codeEnd = from == start ? NestedHeader.codeEnd(line, from) : from;
         if (codeEnd > from) {
-            hasStructure = true;
+            differsFromLegacyTokenization = true;
             tokens.addWord(from, codeEnd, codeEnd);
             return codeEnd;
         }
         int next = first == '"' || first >= 'A' ? HttpRequestTokenizer.read(line, from, end, tokens) : from;
-        hasRequest = next > from;
-        next = !hasRequest && first == '"' && isQuotedMessage(from) ? emitMark(from) : next;
-        hasStructure |= next > from;
+        isAfterHttpRequest = next > from;
+        next = !isAfterHttpRequest && first == '"' && isQuotedMessage(from) ? emitPunctuation(from) : next;
+        differsFromLegacyTokenization |= next > from;
         return next;
     }
 
@@ -157,21 +157,21 @@ final class VariableMasker {
      * Reads an access log field after the request. A dash is an empty field and becomes a variable. Quoted fields, such
      * as the user agent, are skipped.
      */
-    private int readRequestField(int from, char first) {
+    private int readAccessLogField(int from, char first) {
         int close = first == '"' ? line.indexOf('"', from + 1, end) : -1;
         if (close < 0) {
             return first == '-' && charAt(from + 1) == ' ' ? emitVariable(from, from + 1) : from;
         }
         if (charAt(close + 1) == ' ' && kind(charAt(close + 2)) == DIGIT) {
             // Keep a duration after the quoted fields from collapsing into the size before them.
-            tokens.addSegment(close + 2, close + 2, /* isParameter= */ true);
+            tokens.addRouteSegment(close + 2, close + 2, /* isParameter= */ true);
         }
         return close + 1;
     }
 
     /** Whether the quotes contain the message itself, not a value. */
     private boolean isQuotedMessage(int open) {
-        boolean followsHeader = open == start && hasStructure;
+        boolean followsHeader = open == start && differsFromLegacyTokenization;
         return (followsHeader || line.startsWith("msg=", open - "msg=".length()))
                 && Character.isLetter(charAt(open + 1));
     }
@@ -182,7 +182,7 @@ final class VariableMasker {
     }
 
     /** Returns 1 for an opening bracket, -1 for a closing one, and 0 otherwise. */
-    static int nesting(char character) {
+    static int bracketDepthChange(char character) {
         return switch (character) {
             case '(', '[', '{' -> 1;
             case ')', ']', '}' -> -1;
@@ -190,14 +190,14 @@ final class VariableMasker {
         };
     }
 
-    private int emitMark(int index) {
-        openBrackets += nesting(line.charAt(index));
-        tokens.addMark(index, index + 1);
+    private int emitPunctuation(int index) {
+        openBrackets += bracketDepthChange(line.charAt(index));
+        tokens.addPunctuation(index, index + 1);
         return index + 1;
     }
 
     private int emitEnclosedVariable(int open, int close) {
-        return emitMark(emitVariable(emitMark(open), close));
+        return emitPunctuation(emitVariable(emitPunctuation(open), close));
     }
 
     private int readPunctuation(int index, char mark) {
@@ -205,12 +205,12 @@ final class VariableMasker {
             case '"', '\'' -> readQuoted(index, mark);
             // In ASCII, ']' and '}' come two places after their opening brackets.
             case '[', '(', '{' -> readBracketed(index, mark == '(' ? ')' : (char) (mark + 2));
-            case '=' -> readAssignedValue(emitMark(index));
+            case '=' -> readAssignedValue(emitPunctuation(index));
             case '<', '>' ->
                 isBlank(charAt(index - 1)) && isComparisonWithNumber(index)
                         ? emitVariable(index, runEnd(index + 1))
-                        : emitMark(index);
-            default -> emitMark(index);
+                        : emitPunctuation(index);
+            default -> emitPunctuation(index);
         };
     }
 
@@ -222,19 +222,19 @@ final class VariableMasker {
     private int readQuoted(int open, char quote) {
         // A quote directly after a letter or digit is an apostrophe or a closing quote.
         if (isAlphanumeric(open - 1)) {
-            return emitMark(open);
+            return emitPunctuation(open);
         }
         int close = line.indexOf(quote, open + 1, Math.min(end, open + 2 + QUOTED_CHARS_MAX));
         if (close < 0 || isAlphanumeric(close + 1)) {
-            return emitMark(open);
+            return emitPunctuation(open);
         }
         int methodEnd = runEnd(open + 1);
         if (charAt(methodEnd) == ' '
                 && charAt(methodEnd + 1) == '/'
                 && line.indexOf(" HTTP/", methodEnd, close + 1) > 0) {
             // Keep the HTTP method as a constant, because it identifies the event.
-            tokens.addWord(emitMark(open), methodEnd, methodEnd);
-            return emitMark(emitVariable(methodEnd + 1, close));
+            tokens.addWord(emitPunctuation(open), methodEnd, methodEnd);
+            return emitPunctuation(emitVariable(methodEnd + 1, close));
         }
         return emitEnclosedVariable(open, close);
     }
@@ -250,24 +250,24 @@ final class VariableMasker {
         boolean isCall = isAlphanumeric(open - 1) || ")]}".indexOf(charAt(open - 1)) >= 0;
         return charAt(next) == closing && (items > 1 || (items == 0 && !isCall))
                 ? emitEnclosedVariable(open, next)
-                : emitMark(open);
+                : emitPunctuation(open);
     }
 
     /** The value after an equals sign is one variable if it is more than a word. */
     private int readAssignedValue(int from) {
         int depth = 0;
-        int kinds = 0;
+        int charClassBits = 0;
         int next = from;
         for (; next < end; next++) {
             char c = line.charAt(next);
-            depth += nesting(c);
+            depth += bracketDepthChange(c);
             if (depth < 0 || (depth == 0 && (isBlank(c) || ",;\"'".indexOf(c) >= 0))) {
                 break;
             }
-            kinds |= c == ':' ? NAME_SEPARATOR : kind(c);
+            charClassBits |= c == ':' ? NAME_SEPARATOR : kind(c);
         }
         next = trimSentencePunctuation(from, next);
-        boolean isValue = depth <= 0 && (kinds & (DIGIT | NAME_SEPARATOR)) != 0 && !isPlainWord(from, next);
+        boolean isValue = depth <= 0 && (charClassBits & (DIGIT | NAME_SEPARATOR)) != 0 && !isPlainWord(from, next);
         return isValue ? emitVariable(from, next) : from;
     }
 
@@ -325,28 +325,28 @@ final class VariableMasker {
             while (charAt(next) == charAt(from)) {
                 next++;
             }
-            tokens.addMark(from, Math.min(next, from + MARK_CHARS_MAX));
+            tokens.addPunctuation(from, Math.min(next, from + MARK_CHARS_MAX));
             return next;
         }
-        int kinds = 0;
+        int charClassBits = 0;
         for (int i = from; i < to; i++) {
-            kinds |= kind(line.charAt(i));
+            charClassBits |= kind(line.charAt(i));
         }
-        if ((kinds & NOT_HEX) == 0 && charAt(to) == ':' && addressEnd(from) > from) {
+        if ((charClassBits & NOT_HEX) == 0 && charAt(to) == ':' && addressEnd(from) > from) {
             return emitVariable(from, addressEnd(from));
         }
-        if ((kinds & DIGIT) != 0) {
-            return readWithDigit(from, to, kinds);
+        if ((charClassBits & DIGIT) != 0) {
+            return readRunContainingDigit(from, to, charClassBits);
         }
         if (isUnitOrZone(from, to)) {
             tokens.extendLastVariable(to);
             return to;
         }
-        if ((kinds & LETTER) == 0) {
-            tokens.addMark(from, Math.min(to, from + MARK_CHARS_MAX));
+        if ((charClassBits & LETTER) == 0) {
+            tokens.addPunctuation(from, Math.min(to, from + MARK_CHARS_MAX));
             return to;
         }
-        return (kinds & NAME_SEPARATOR) != 0 || to - from > WORD_CHARS_MAX
+        return (charClassBits & NAME_SEPARATOR) != 0 || to - from > WORD_CHARS_MAX
                 ? readDottedName(from, to)
                 : readWord(from, to);
     }
@@ -386,7 +386,7 @@ final class VariableMasker {
     }
 
     /** A name with a short number, such as eth0, is a word; all else with a digit is a variable. */
-    private int readWithDigit(int from, int to, int kinds) {
+    private int readRunContainingDigit(int from, int to, int charClassBits) {
         int lettersEnd = from;
         while (lettersEnd < to && (kind(line.charAt(lettersEnd)) & LETTER) != 0) {
             lettersEnd++;
@@ -396,7 +396,8 @@ final class VariableMasker {
             digitsEnd++;
         }
         // A name has at least two letters followed by at most three digits, and is not a hexadecimal number.
-        boolean isName = (kinds & NOT_HEX) != 0 && digitsEnd == to && lettersEnd - from >= 2 && to - lettersEnd <= 3;
+        boolean isName =
+                (charClassBits & NOT_HEX) != 0 && digitsEnd == to && lettersEnd - from >= 2 && to - lettersEnd <= 3;
         if (!isName || to - from > WORD_CHARS_MAX) {
             return emitVariable(from, to);
         }
@@ -416,7 +417,8 @@ final class VariableMasker {
                 && charAt(from - 1) == ' '
                 && charAt(to) != '='
                 && charAt(to) != ':'
-                && (UNITS.contains(line, from, to) || (charAt(from - 4) == ':' && ZONES.contains(line, from, to)));
+                && (UNITS.contains(line, from, to)
+                        || (charAt(from - 4) == ':' && TIME_ZONE_WORDS.contains(line, from, to)));
     }
 
     /**
@@ -450,17 +452,18 @@ final class VariableMasker {
      * inside brackets or is an upper-case constant; otherwise as literal text.
      */
     private int readWord(int from, int to) {
-        if (KeywordSet.DATES.contains(line, from, to) && continuesDate(to)) {
+        if (KeywordSet.DATES.contains(line, from, to) && isFollowedByDatePart(to)) {
             return emitVariable(from, to);
         }
         int reasonEnd = startsErrorReason(from, to) ? phraseEnd(from, to) : from;
         if (reasonEnd > from || (openBrackets > 0 && tokens.codeFromEnd(1) == '=') || isUpperCaseConstant(from, to)) {
-            tokens.addValue(from, Math.max(to, reasonEnd));
+            tokens.addProbableValue(from, Math.max(to, reasonEnd));
             return Math.max(to, reasonEnd);
         }
         // A contraction such as "can't" also signals a failure.
-        hasFailure |= FAILURE_WORDS.contains(line, from, to) || (charAt(to) == '\'' && charAt(to + 1) == 't');
-        hasLowerCase |= Character.isLowerCase(charAt(to - 1));
+        hasSeenFailureKeyword |=
+                FAILURE_WORDS.contains(line, from, to) || (charAt(to) == '\'' && charAt(to + 1) == 't');
+        hasSeenLowerCaseWord |= Character.isLowerCase(charAt(to - 1));
         int wordEnd = to;
         // A name such as Alice Smith is one word, so that it can vary at one position.
         while (isCapitalized(from)
@@ -478,7 +481,7 @@ final class VariableMasker {
             if (readsStructure && tokens.codeFromEnd(1) == ']') {
                 // After a bracketed prefix such as "[main]", the capital starts a sentence rather than a multi-word
                 // name.
-                hasStructure = true;
+                differsFromLegacyTokenization = true;
                 break;
             }
             wordEnd = next;
@@ -493,7 +496,7 @@ final class VariableMasker {
         while (next < to && (Character.isUpperCase(charAt(next)) || charAt(next) == '_')) {
             next++;
         }
-        return hasLowerCase && next == to && to - from > 2;
+        return hasSeenLowerCaseWord && next == to && to - from > 2;
     }
 
     /** Whether the text of an error can start with this word, as in "cannot open the file: Is a directory". */
@@ -506,8 +509,9 @@ final class VariableMasker {
             default -> false;
         };
         boolean isSentence = isCapitalized(from) && charAt(to) == ' ' && Character.isLowerCase(charAt(to + 1));
-        if (hasFailure) {
-            return (followsDelimiter || (isSentence && !LogMessageTokens.isMark(before))) && tokens.wordCount() > 1;
+        if (hasSeenFailureKeyword) {
+            return (followsDelimiter || (isSentence && !LogMessageTokens.isPunctuationOrKeyword(before)))
+                    && tokens.wordCount() > 1;
         }
         // Without a failure keyword, only a capitalized phrase after a delimiter counts. Text after a tag such as
         // "pool(main):" is excluded because it is the message itself, and a verb such as "Closing" because it names the
@@ -515,8 +519,8 @@ final class VariableMasker {
         return followsDelimiter
                 && isSentence
                 && (before == '='
-                        || !(LogMessageTokens.isMark(tokens.codeFromEnd(2))
-                                || LogMessageTokens.isMark(tokens.codeFromEnd(3))))
+                        || !(LogMessageTokens.isPunctuationOrKeyword(tokens.codeFromEnd(2))
+                                || LogMessageTokens.isPunctuationOrKeyword(tokens.codeFromEnd(3))))
                 && !line.startsWith("ing", to - 3)
                 && !line.startsWith("ed", to - 2)
                 && tokens.wordCount() > 1;
@@ -537,7 +541,10 @@ final class VariableMasker {
         boolean endsClause = charAt(wordEnd) == ' '
                 ? wordEnd + 1 >= end || charAt(wordEnd + 1) == '('
                 : ".,;)]!".indexOf(charAt(wordEnd)) >= 0
-                        || (charAt(wordEnd) == ':' && hasFailure && wordEnd > firstEnd && isCapitalized(from));
+                        || (charAt(wordEnd) == ':'
+                                && hasSeenFailureKeyword
+                                && wordEnd > firstEnd
+                                && isCapitalized(from));
         return endsClause ? wordEnd : from;
     }
 
@@ -546,7 +553,7 @@ final class VariableMasker {
     }
 
     /** Whether a number, month or weekday follows the word that ends at this index. */
-    private boolean continuesDate(int index) {
+    private boolean isFollowedByDatePart(int index) {
         int next = charAt(index) == ',' ? index + 1 : index;
         next += charAt(next + 1) == ' ' ? 2 : 1;
         return kind(charAt(next)) == DIGIT || KeywordSet.DATES.contains(line, next, runEnd(next));

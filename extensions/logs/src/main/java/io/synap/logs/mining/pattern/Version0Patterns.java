@@ -49,7 +49,7 @@ final class Version0Patterns {
             byTokens.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
             byLayout.computeIfAbsent(
                             PatternMergeCandidates.layoutHash(pattern.tokens()), _ -> new PatternMergeCandidates())
-                    .addWildcards(pattern.wildcards());
+                    .addWildcardMask(pattern.wildcards());
         }
     }
 
@@ -84,7 +84,7 @@ final class Version0Patterns {
      */
     @Nullable
     LogPattern find(String text, String message, String body, boolean isKnownMiss) {
-        boolean hasStructure = masker.hasStructure() || text.length() != message.length();
+        boolean hasStructure = masker.differsFromLegacyTokenization() || text.length() != message.length();
         if (isKnownMiss && !hasStructure) {
             return null;
         }
@@ -149,6 +149,6 @@ final class Version0Patterns {
 
     private @Nullable LogPattern matchWildcards(int[] tokens) {
         PatternMergeCandidates candidates = byLayout.get(PatternMergeCandidates.layoutHash(tokens));
-        return candidates == null ? null : candidates.match(tokens, byTokens);
+        return candidates == null ? null : candidates.matchAndMarkUsed(tokens, byTokens);
     }
 }

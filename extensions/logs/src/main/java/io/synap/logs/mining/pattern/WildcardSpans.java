@@ -15,7 +15,7 @@ final class WildcardSpans {
         long[] matching = new long[pattern.length + 1];
         matching[pattern.length] = 1L << count;
         for (int i = pattern.length - 1; i >= 0; i--) {
-            if (LogMessageTokens.isVariable(pattern[i])) {
+            if (LogMessageTokens.isVariableOrWildcard(pattern[i])) {
                 // A variable can start at any index up to the last one from which the rest matches.
                 matching[i] = Long.highestOneBit(matching[i + 1]) * 2 - 1;
                 continue;

@@ -111,7 +111,8 @@ final class IngestBacklogTracker implements AutoCloseable {
     private synchronized void subscribe() {
         inputSubscription = ensureOpen(
                 inputSubscription,
-                () -> Live.forEach(client.pubsub().subscribe(LogProjectRooms.CHANNEL), this::onMessage));
+                () -> Live.forEach(
+                        client.pubsub().subscribe(LogProjectRooms.INPUT_NOTIFICATION_CHANNEL), this::onMessage));
         presence = consumes ? ensureOpen(presence, () -> client.presence().join(WORKERS_ROOM, workerId)) : null;
     }
 

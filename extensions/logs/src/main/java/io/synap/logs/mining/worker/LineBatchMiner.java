@@ -94,7 +94,7 @@ final class LineBatchMiner {
         ParsedLogEntry entry = source.withTime(parsed);
         try {
             LogPatternRegistry.Mined pattern = patterns.add("", entry, receivedMillis);
-            if (patterns.wasFirst()) {
+            if (patterns.lastEntryWasFirstOfPattern()) {
                 newPatternIndexes.add(Integer.toString(records.size()));
             }
             records.add(new LogRecord(entry, pattern.id(), pattern.template(), labels));

@@ -43,7 +43,7 @@ public final class LogMiningWorker implements AutoCloseable {
      * A project below the heap limit divided by this number reloads quickly, so it never evicts patterns for other
      * projects.
      */
-    private static final int SMALL_DIVISOR = 32;
+    private static final int MIN_HEAP_SHARE_DIVISOR = 32;
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
@@ -55,11 +55,11 @@ public final class LogMiningWorker implements AutoCloseable {
     private final ScheduledThreadPoolExecutor executor;
     private final IngestBacklogTracker backlog;
     /** Projects whose last time slice failed. Only the periodic backlog check reschedules them. */
-    private final Set<String> failing = ConcurrentHashMap.newKeySet();
+    private final Set<String> failingProjects = ConcurrentHashMap.newKeySet();
 
     // Guarded by this.
     /** Projects with a queued or running time slice, mapped to whether they were woken again in the meantime. */
-    private final Map<String, Boolean> scheduled = new HashMap<>();
+    private final Map<String, Boolean> pendingWakeUpByProject = new HashMap<>();
     /** Loaded projects between time slices, least recently used first. */
     private final LinkedHashMap<String, IdleConsumer> idleConsumers = new LinkedHashMap<>();
 
@@ -69,7 +69,7 @@ public final class LogMiningWorker implements AutoCloseable {
     private long idleBytes;
 
     private record IdleConsumer(ProjectLogConsumer consumer, long bytes, long sinceNanos) {
-        boolean isActive() {
+        boolean ranRecently() {
             return System.nanoTime() - sinceNanos < ACTIVE_WINDOW.toNanos();
         }
     }
@@ -100,21 +100,21 @@ public final class LogMiningWorker implements AutoCloseable {
         this.backlog = new IngestBacklogTracker(client, threads > 0, counters, new IngestBacklogTracker.Listener() {
             @Override
             public void onInput(String project, boolean isRegularCheck) {
-                if (isRegularCheck || !failing.contains(project)) {
+                if (isRegularCheck || !failingProjects.contains(project)) {
                     wake(project);
                 }
             }
 
             @Override
             public void onCheckCompleted() {
-                unloadProjects(false);
+                commitAndUnloadIdleProjects(false);
             }
         });
         backlog.start();
     }
 
     private synchronized void wake(String project) {
-        if (!executor.isShutdown() && scheduled.put(project, true) == null) {
+        if (!executor.isShutdown() && pendingWakeUpByProject.put(project, true) == null) {
             executor.execute(() -> runTimeSlice(project));
         }
     }
@@ -127,19 +127,19 @@ public final class LogMiningWorker implements AutoCloseable {
                 consumer = new ProjectLogConsumer(
                         new LogProjectRooms(client, project),
                         projectBytesMax,
-                        bytes -> grantHeap(project, bytes),
+                        bytes -> rebalanceAndGrantHeap(project, bytes),
                         counters);
             }
             boolean wasClean = !consumer.hasChanges();
-            hasMore = consumer.step();
-            consumer.fitInto(storageBudget);
-            consumer.shrinkTo(grantHeap(project, consumer.bytes()));
+            hasMore = consumer.processNextPage();
+            consumer.evictIfOverStorageBudget(storageBudget);
+            consumer.evictAndCommitIfAbove(rebalanceAndGrantHeap(project, consumer.bytes()));
             if (!consumer.hasChanges()) {
                 // Only a successful commit proves that the project has recovered.
-                failing.remove(project);
+                failingProjects.remove(project);
             }
             cacheAndScheduleCommit(project, consumer, wasClean);
-            unloadProjects(false);
+            commitAndUnloadIdleProjects(false);
         } catch (RuntimeException e) {
             handleFailure(project, e);
         } finally {
@@ -148,17 +148,17 @@ public final class LogMiningWorker implements AutoCloseable {
     }
 
     /** Frees heap for a running project and returns how many bytes it may keep. */
-    private long grantHeap(String project, long bytes) {
-        long share = fairShare(project, bytes);
-        for (IdleConsumer other : takeActiveAbove(share)) {
+    private long rebalanceAndGrantHeap(String project, long bytes) {
+        long share = recordUsageAndComputeFairShare(project, bytes);
+        for (IdleConsumer other : removeRecentlyActiveLargerThan(share)) {
             try {
-                other.consumer().shrinkTo(share);
+                other.consumer().evictAndCommitIfAbove(share);
                 putIdle(other.consumer(), other.sinceNanos());
             } catch (RuntimeException e) {
                 handleFailure(other.consumer().project(), e);
             }
         }
-        unloadProjects(true);
+        commitAndUnloadIdleProjects(true);
         return share;
     }
 
@@ -166,7 +166,7 @@ public final class LogMiningWorker implements AutoCloseable {
      * Records a running project's heap usage, and returns the max-min fair share of the active projects in bytes;
      * Long.MAX_VALUE if they all fit.
      */
-    private synchronized long fairShare(String project, long bytes) {
+    private synchronized long recordUsageAndComputeFairShare(String project, long bytes) {
         runningBytes.put(project, bytes);
         if (loadedBytes() <= memoryBytesMax) {
             return Long.MAX_VALUE;
@@ -176,7 +176,7 @@ public final class LogMiningWorker implements AutoCloseable {
         long[] sizes = Stream.concat(
                         runningBytes.values().stream(),
                         idleConsumers.values().stream()
-                                .filter(IdleConsumer::isActive)
+                                .filter(IdleConsumer::ranRecently)
                                 .map(IdleConsumer::bytes))
                 .mapToLong(size -> size)
                 .sorted()
@@ -184,7 +184,7 @@ public final class LogMiningWorker implements AutoCloseable {
         long remainingBytes = memoryBytesMax;
         for (int i = 0; i < sizes.length; remainingBytes -= sizes[i++]) {
             if (sizes[i] > remainingBytes / (sizes.length - i)) {
-                long share = Math.max(memoryBytesMax / SMALL_DIVISOR, remainingBytes / (sizes.length - i));
+                long share = Math.max(memoryBytesMax / MIN_HEAP_SHARE_DIVISOR, remainingBytes / (sizes.length - i));
                 runningBytes.put(project, Math.min(bytes, share));
                 return share;
             }
@@ -196,11 +196,11 @@ public final class LogMiningWorker implements AutoCloseable {
      * Removes and returns the recently active idle consumers that exceed this size, so that the caller can shrink them
      * outside the lock.
      */
-    private synchronized List<IdleConsumer> takeActiveAbove(long bytes) {
+    private synchronized List<IdleConsumer> removeRecentlyActiveLargerThan(long bytes) {
         List<IdleConsumer> oversized = bytes > idleBytes
                 ? List.of()
                 : idleConsumers.values().stream()
-                        .filter(idle -> idle.bytes() > bytes && idle.isActive())
+                        .filter(idle -> idle.bytes() > bytes && idle.ranRecently())
                         .toList();
         oversized.forEach(idle -> removeIdle(idle.consumer().project()));
         return oversized;
@@ -222,7 +222,7 @@ public final class LogMiningWorker implements AutoCloseable {
     }
 
     private synchronized @Nullable ProjectLogConsumer beginTimeSlice(String project) {
-        scheduled.put(project, false);
+        pendingWakeUpByProject.put(project, false);
         ProjectLogConsumer consumer = removeIdle(project);
         runningBytes.put(project, consumer == null ? 0 : consumer.bytes());
         return consumer;
@@ -239,7 +239,8 @@ public final class LogMiningWorker implements AutoCloseable {
         putIdle(consumer, System.nanoTime());
         if (wasClean && consumer.hasChanges() && !executor.isShutdown()) {
             // Wake the project after the linger time, so that its changes are committed even without further input.
-            var _ = executor.schedule(() -> wake(project), ProjectLogConsumer.COMMIT_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = executor.schedule(
+                    () -> wake(project), ProjectLogConsumer.COMMIT_LINGER_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -247,7 +248,9 @@ public final class LogMiningWorker implements AutoCloseable {
         runningBytes.remove(project);
         // If the project was woken during this time slice, run it again unless it is failing. Otherwise run it again
         // only if input remains.
-        if (Boolean.TRUE.equals(scheduled.remove(project)) ? !failing.contains(project) : hasMore) {
+        if (Boolean.TRUE.equals(pendingWakeUpByProject.remove(project))
+                ? !failingProjects.contains(project)
+                : hasMore) {
             wake(project);
         }
     }
@@ -255,13 +258,13 @@ public final class LogMiningWorker implements AutoCloseable {
     private void handleFailure(String project, RuntimeException failure) {
         if (failure instanceof SynapClientException clientError && clientError.is(ErrorCode.ROOM_NOT_FOUND)) {
             // The project was deleted.
-            failing.remove(project);
+            failingProjects.remove(project);
         } else if (failure instanceof SynapClientException clientError
                 && clientError.is(ErrorCode.EVENT_ID_TOO_SMALL)) {
             LOG.debug("another worker has committed the project {}", project);
         } else if (!executor.isShutdown()) {
             counters.workerErrors.increment();
-            if (failing.add(project)) {
+            if (failingProjects.add(project)) {
                 LOG.atWarn()
                         .setCause(failure instanceof SynapClientException ? null : failure)
                         .log(
@@ -276,8 +279,8 @@ public final class LogMiningWorker implements AutoCloseable {
      * Commits and unloads idle projects. With {@code enforceHeapLimit}, also unloads in LRU order until the heap limit
      * is met.
      */
-    private void unloadProjects(boolean enforceHeapLimit) {
-        for (ProjectLogConsumer consumer; (consumer = nextToUnload(enforceHeapLimit)) != null; ) {
+    private void commitAndUnloadIdleProjects(boolean enforceHeapLimit) {
+        for (ProjectLogConsumer consumer; (consumer = updateGaugesAndPollUnloadable(enforceHeapLimit)) != null; ) {
             try {
                 consumer.commit();
             } catch (RuntimeException e) {
@@ -286,7 +289,7 @@ public final class LogMiningWorker implements AutoCloseable {
         }
     }
 
-    private synchronized @Nullable ProjectLogConsumer nextToUnload(boolean enforceHeapLimit) {
+    private synchronized @Nullable ProjectLogConsumer updateGaugesAndPollUnloadable(boolean enforceHeapLimit) {
         counters.loadedProjects.set(idleConsumers.size());
         counters.memoryBytes.set(loadedBytes());
         Map.Entry<String, IdleConsumer> oldest = idleConsumers.firstEntry();
@@ -306,7 +309,7 @@ public final class LogMiningWorker implements AutoCloseable {
         backlog.close();
         synchronized (this) {
             executor.getQueue().clear();
-            executor.execute(() -> unloadProjects(false));
+            executor.execute(() -> commitAndUnloadIdleProjects(false));
             executor.shutdown();
         }
         try {

@@ -106,7 +106,7 @@ final class LogSourceParseState {
     long streamBytes() {
         long bytes = formats.json().length();
         for (Object value : parsers.values()) {
-            bytes += STREAM_BYTES + (value instanceof LogStreamParser parser ? parser.bytes() : 0);
+            bytes += STREAM_BYTES + (value instanceof LogStreamParser parser ? parser.estimateHeapBytes() : 0);
         }
         return bytes;
     }

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ProjectLogConsumer {
     /** The linger time before a commit. */
-    static final long COMMIT_MILLIS = 500;
+    static final long COMMIT_LINGER_MILLIS = 500;
 
     private static final Logger LOG = LoggerFactory.getLogger(ProjectLogConsumer.class);
     /** The most events per step, after which other projects get the thread. */
@@ -81,7 +81,7 @@ final class ProjectLogConsumer {
     private final LogAnalysisCounters counters;
 
     /** The input room's epoch, which changes if the project is deleted and recreated. */
-    private final long epoch;
+    private final long inputEpoch;
 
     private final long parserBytesMax;
     private final LogPatternRegistry patterns;
@@ -112,11 +112,11 @@ final class ProjectLogConsumer {
     private long remineOffset;
 
     /** The stream id at which re-mining stops, exclusive. */
-    private String remineEnd;
+    private String remineEndStreamId;
 
     private long evictedPatterns;
     /** The stream id of the last input event that this consumer processed; empty before the first. */
-    private String processedId = "";
+    private String lastProcessedStreamId = "";
 
     /**
      * Whether records use the columnar encoding. It is used only if the record room has on-disk history enabled, which
@@ -138,7 +138,7 @@ final class ProjectLogConsumer {
             LogProjectRooms rooms, long bytesMax, LongUnaryOperator grantHeap, LogAnalysisCounters counters) {
         this.rooms = rooms;
         this.counters = counters;
-        epoch = rooms.backlog().epoch();
+        inputEpoch = rooms.backlog().epoch();
         patterns = new LogPatternRegistry(bytesMax);
         parserBytesMax = bytesMax / 7;
         checkpointStore = new MiningCheckpointStore(rooms, event -> restore(event, grantHeap));
@@ -149,7 +149,7 @@ final class ProjectLogConsumer {
         inputOffset = last.inputOffset();
         controlOffset = last.controlOffset();
         remineOffset = last.remineOffset();
-        remineEnd = last.remineEnd();
+        remineEndStreamId = last.remineEnd();
         evictedPatterns = last.evictedPatterns();
     }
 
@@ -158,12 +158,12 @@ final class ProjectLogConsumer {
             case LogProjectRooms.PATTERN -> {
                 patterns.restore(event.value());
                 if (++restoredPatterns % PATTERNS_PER_GRANT == 0) {
-                    patterns.shrinkTo(grantHeap.applyAsLong(patterns.bytes()));
+                    patterns.shrinkTo(grantHeap.applyAsLong(patterns.estimateHeapBytes()));
                 }
             }
             case LogProjectRooms.SOURCE -> {
                 LogSourceProgress stored = SnakeCaseJson.read(event.value(), LogSourceProgress.class);
-                putSource(stored.source(), new LogSourceParseState(stored));
+                putSourceAndTrimParsers(stored.source(), new LogSourceParseState(stored));
             }
             default -> {}
         }
@@ -179,18 +179,23 @@ final class ProjectLogConsumer {
 
     /** The estimated heap usage. */
     long bytes() {
-        return FIXED_BYTES + patterns.bytes() + checkpointStore.bytes() + sources.size() * SOURCE_BYTES + parserBytes;
+        return FIXED_BYTES
+                + patterns.estimateHeapBytes()
+                + checkpointStore.bytes()
+                + sources.size() * SOURCE_BYTES
+                + parserBytes;
     }
 
     /** Evicts patterns and commits, if it uses more heap than this. Sources do not shrink, so patterns may keep half of the limit. */
-    void shrinkTo(long limit) {
+    void evictAndCommitIfAbove(long limit) {
         if (bytes() > limit) {
-            shrinkPatternsTo(Math.max(limit / 2, (long) ((double) limit / bytes() * patterns.bytes())));
+            evictPatternsAndCommit(
+                    Math.max(limit / 2, (long) ((double) limit / bytes() * patterns.estimateHeapBytes())));
         }
     }
 
-    private void shrinkPatternsTo(long limit) {
-        if (patterns.bytes() > limit) {
+    private void evictPatternsAndCommit(long limit) {
+        if (patterns.estimateHeapBytes() > limit) {
             patterns.shrinkTo(limit);
             markDirty();
             commit();
@@ -201,18 +206,18 @@ final class ProjectLogConsumer {
      * Evicts about an eighth of the pattern memory if the stored patterns exceed their share of the server's storage
      * budget.
      */
-    void fitInto(ExtensionStorageBudget storageBudget) {
-        if (patterns.bytes() > PATTERN_BYTES_MIN
+    void evictIfOverStorageBudget(ExtensionStorageBudget storageBudget) {
+        if (patterns.estimateHeapBytes() > PATTERN_BYTES_MIN
                 && storageBudget.freeBytes(rooms.state().name()) < 0) {
             // A limit just below the current size suffices, because an eviction pass goes down to 7/8 of its limit.
-            shrinkPatternsTo(patterns.bytes() / 64 * 63);
+            evictPatternsAndCommit(patterns.estimateHeapBytes() / 64 * 63);
         }
     }
 
     /** Processes some events, and commits if that is due. Returns whether there is more to do. */
-    boolean step() {
+    boolean processNextPage() {
         var input = rooms.backlog();
-        if (input.epoch() != epoch) {
+        if (input.epoch() != inputEpoch) {
             throw SynapClientException.ofServer(ErrorCode.ROOM_NOT_FOUND.name(), "the project was created again");
         }
         if (!hasChanges && input.length() > 0 && input.firstOffset() < inputOffset) {
@@ -222,19 +227,19 @@ final class ProjectLogConsumer {
         EventPage<byte[]> page = read(rooms.input(), inputOffset);
         writesColumns = !page.events().isEmpty() && rooms.records().history().memoryBytesMax() > 0;
         for (RoomEvent<byte[]> event : page.events()) {
-            boolean isAwaited = process(event);
+            boolean needsImmediateCommit = process(event);
             inputOffset = event.offset() + 1;
-            processedId = event.streamId();
+            lastProcessedStreamId = event.streamId();
             markDirty();
             uncommittedBytes += event.data().map(data -> data.length).orElse(0);
-            if (isAwaited || uncommittedBytes >= UNCOMMITTED_BYTES_MAX) {
+            if (needsImmediateCommit || uncommittedBytes >= UNCOMMITTED_BYTES_MAX) {
                 commit();
             }
         }
         if (remineOffset >= 0) {
             remineNextPage();
         }
-        if (System.nanoTime() - dirtySinceNanos >= TimeUnit.MILLISECONDS.toNanos(COMMIT_MILLIS)) {
+        if (System.nanoTime() - dirtySinceNanos >= TimeUnit.MILLISECONDS.toNanos(COMMIT_LINGER_MILLIS)) {
             commit();
         }
         return page.more() || remineOffset >= 0;
@@ -257,7 +262,7 @@ final class ProjectLogConsumer {
         String type = event.type().orElse("");
         for (MiningControlMessage control : MiningControlMessage.values()) {
             if (control.type().equals(type)) {
-                commitIfFull(RawLineBatch.LINES_MAX);
+                commitIfCheckpointWouldOverflow(RawLineBatch.LINES_MAX);
                 applyControlMessage(control, event);
                 controlOffset = event.offset();
                 return true;
@@ -267,23 +272,23 @@ final class ProjectLogConsumer {
         try {
             batch = RawLineBatch.of(event);
         } catch (RuntimeException e) {
-            skip(event.id(), e.toString());
+            reportUnreadableEvent(event.id(), e.toString());
             return false;
         }
-        commitIfFull(batch.lines().size());
-        mine(batch, event);
+        commitIfCheckpointWouldOverflow(batch.lines().size());
+        mineAndAppendBatch(batch, event);
         return batch.last();
     }
 
-    private void mine(RawLineBatch batch, RoomEvent<byte[]> event) {
+    private void mineAndAppendBatch(RawLineBatch batch, RoomEvent<byte[]> event) {
         long receivedMillis = receivedMillis(event);
         LogSourceParseState source = Objects.requireNonNullElseGet(
-                takeSource(batch.source()), () -> new LogSourceParseState(LogSourceProgress.none(batch.source())));
+                detachSource(batch.source()), () -> new LogSourceParseState(LogSourceProgress.none(batch.source())));
         LineBatchMiner miner = new LineBatchMiner(batch, receivedMillis, source, patterns, counters);
         miner.mine();
         if (!miner.records.isEmpty()) {
             // Report no first occurrences during re-mining, which resets the counts of known patterns.
-            publish(
+            appendWithRawLineFallback(
                     batch,
                     event.streamId(),
                     receivedMillis,
@@ -293,7 +298,7 @@ final class ProjectLogConsumer {
         source.recordBatch(batch, miner.counts, receivedMillis, event.streamId());
         total.add(miner.counts);
         counters.processed.add(miner.counts.lines);
-        putSource(batch.source(), source);
+        putSourceAndTrimParsers(batch.source(), source);
         changedSources.add(batch.source());
         // Evict the least recently active source that has no read position to resume from.
         if (sources.size() > SOURCES_MAX) {
@@ -320,20 +325,20 @@ final class ProjectLogConsumer {
      * @param newPatternIndexes the indexes of the records that are their pattern's first occurrence, as text; empty
      *     if none
      */
-    private void publish(
+    private void appendWithRawLineFallback(
             RawLineBatch batch,
             String streamId,
             long receivedMillis,
             List<LogRecord> records,
             String newPatternIndexes) {
         try {
-            append(batch, streamId, receivedMillis, records, newPatternIndexes);
+            appendRecordsOnce(batch, streamId, receivedMillis, records, newPatternIndexes);
         } catch (SynapClientException e) {
             if (!e.is(ErrorCode.MESSAGE_TOO_LARGE)) {
                 throw e;
             }
             // Fall back to the raw lines, which are known to fit because they came in one input event.
-            append(
+            appendRecordsOnce(
                     batch,
                     streamId,
                     receivedMillis,
@@ -345,46 +350,48 @@ final class ProjectLogConsumer {
         }
     }
 
-    private void append(
+    private void appendRecordsOnce(
             RawLineBatch batch,
             String streamId,
             long receivedMillis,
             List<LogRecord> records,
             String newPatternIndexes) {
         NewEvent<byte[]> event = NewEvent.of(
-                        writesColumns ? LogRecord.encodeColumns(records) : LogRecord.encode(records))
-                .type(LogRecord.TYPE)
+                        writesColumns ? LogRecord.encodeColumns(records) : LogRecord.encodeJsonLines(records))
+                .type(LogRecord.EVENT_TYPE)
                 .source(batch.source())
-                .field(LogRecord.TIMES, LogRecord.timesOf(records, receivedMillis))
+                .field(LogRecord.TIME_RANGE_FIELD, LogRecord.encodeTimeRange(records, receivedMillis))
                 .streamId(streamId);
         NewEvent<byte[]> timed = receivedMillis == StreamIds.millis(streamId)
                 ? event
-                : event.field(LogRecord.RECEIVED, Long.toString(receivedMillis));
+                : event.field(LogRecord.RECEIVE_TIME_FIELD, Long.toString(receivedMillis));
         // EVENT_ID_TOO_SMALL means that an earlier consumer already appended these records.
         StorageCalls.runIgnoring(
                 ErrorCode.EVENT_ID_TOO_SMALL,
                 () -> rooms.records()
                         .publish(
-                                newPatternIndexes.isEmpty() ? timed : timed.field(LogRecord.FIRST, newPatternIndexes)));
+                                newPatternIndexes.isEmpty()
+                                        ? timed
+                                        : timed.field(LogRecord.FIRST_OCCURRENCES_FIELD, newPatternIndexes)));
     }
 
     private void applyControlMessage(MiningControlMessage control, RoomEvent<byte[]> event) {
         byte[] data = event.data().orElse(new byte[0]);
         switch (control) {
-            case EDIT -> edit(data, event.offset());
+            case EDIT -> applyEditOrRecordRefusal(data, event.offset());
             case REMINE -> {
-                patterns.reset();
+                patterns.resetForRemining();
                 remineOffset = 0;
-                remineEnd = event.streamId();
+                remineEndStreamId = event.streamId();
             }
             case FORGET_SOURCE -> removeSource(new String(data, UTF_8));
             case PURGE_SOURCE -> purge(new String(data, UTF_8), event);
         }
     }
 
-    private void edit(byte[] edit, long offset) {
+    private void applyEditOrRecordRefusal(byte[] edit, long offset) {
         try {
-            patterns.edit(edit);
+            patterns.applyUserEdit(edit);
         } catch (RuntimeException e) {
             ErrorCode code = e instanceof SynapException error ? error.code() : ErrorCode.INVALID_ARGUMENT;
             recordRefusal(offset, code, String.valueOf(e.getMessage()));
@@ -426,12 +433,12 @@ final class ProjectLogConsumer {
     }
 
     private void removeSource(String source) {
-        var _ = takeSource(source);
+        var _ = detachSource(source);
         changedSources.remove(source);
         checkpointStore.remove(SOURCE_KEY_PREFIX + source);
     }
 
-    private @Nullable LogSourceParseState takeSource(String id) {
+    private @Nullable LogSourceParseState detachSource(String id) {
         LogSourceParseState source = sources.remove(id);
         parserBytes -= source == null ? 0 : source.streamBytes();
         return source;
@@ -441,7 +448,7 @@ final class ProjectLogConsumer {
      * Makes a source the most recently active one. If the parsers exceed their heap limit, discards those of the least
      * recently active sources.
      */
-    private void putSource(String id, LogSourceParseState source) {
+    private void putSourceAndTrimParsers(String id, LogSourceParseState source) {
         sources.put(id, source);
         parserBytes += source.streamBytes();
         if (parserBytes > parserBytesMax) {
@@ -462,11 +469,11 @@ final class ProjectLogConsumer {
                 .orElseGet(this::skipUnreadable);
         boolean hasMore = page.more();
         for (RoomEvent<byte[]> event : page.events()) {
-            if (!StreamIds.isBefore(event.streamId(), remineEnd)) {
+            if (!StreamIds.isBefore(event.streamId(), remineEndStreamId)) {
                 hasMore = false;
                 break;
             }
-            commitIfFull(RawLineBatch.LINES_MAX);
+            commitIfCheckpointWouldOverflow(RawLineBatch.LINES_MAX);
             remineEvent(event);
             remineOffset = event.offset() + 1;
             markDirty();
@@ -482,7 +489,7 @@ final class ProjectLogConsumer {
         List<RoomEvent<byte[]>> next =
                 rooms.records().firstReadable(remineOffset).stream().toList();
         if (next.isEmpty() || next.getFirst().offset() > remineOffset) {
-            skip(rooms.records().name() + "/" + remineOffset, "a history file is damaged or missing");
+            reportUnreadableEvent(rooms.records().name() + "/" + remineOffset, "a history file is damaged or missing");
         }
         return new EventPage<>(next, OptionalLong.empty(), !next.isEmpty());
     }
@@ -495,18 +502,18 @@ final class ProjectLogConsumer {
                 }
             }
         } catch (RuntimeException e) {
-            skip(event.id(), e.toString());
+            reportUnreadableEvent(event.id(), e.toString());
         }
     }
 
-    private void skip(String event, String reason) {
+    private void reportUnreadableEvent(String event, String reason) {
         LOG.warn("the event {} is skipped, because it cannot be read: {}", event, reason);
         total.count(IngestProblem.FAILED, 1);
         counters.problem(IngestProblem.FAILED, 1);
     }
 
     /** Commits first if the changes from this many more lines might not fit in one checkpoint write. */
-    private void commitIfFull(int nextLines) {
+    private void commitIfCheckpointWouldOverflow(int nextLines) {
         if (checkpointStore.isFull(patterns.changedCount() + changedSources.size(), nextLines)) {
             commit();
         }
@@ -532,7 +539,7 @@ final class ProjectLogConsumer {
                 inputOffset,
                 controlOffset,
                 remineOffset,
-                remineEnd,
+                remineEndStreamId,
                 total.lines,
                 total.entries,
                 total.bytes,
@@ -551,9 +558,9 @@ final class ProjectLogConsumer {
         uncommittedBytes = 0;
         counters.checkpoints.increment();
         counters.evictedPatterns.add(changes.evicted());
-        if (!processedId.isEmpty()) {
+        if (!lastProcessedStreamId.isEmpty()) {
             // Trim by stream id, because offsets restart at 0 in a recreated project.
-            var _ = rooms.input().trim(new Trim.BeforeStreamId(StreamIds.next(processedId)));
+            var _ = rooms.input().trim(new Trim.BeforeStreamId(StreamIds.next(lastProcessedStreamId)));
         }
     }
 }

@@ -41,7 +41,8 @@ final class LogIndexCatalog implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(LogIndexCatalog.class);
 
     /** Silences Lucene's startup notice about an incubator module. The strong reference preserves the log level. */
-    private static final java.util.logging.Logger LUCENE = java.util.logging.Logger.getLogger("org.apache.lucene");
+    private static final java.util.logging.Logger LUCENE_LOGGER =
+            java.util.logging.Logger.getLogger("org.apache.lucene");
 
     private static final String FORMAT_KEY = "format";
     private static final String PROJECT_KEY_PREFIX = "project/";
@@ -62,7 +63,7 @@ final class LogIndexCatalog implements Closeable {
     private final NavigableMap<LogIndexPartition, LogIndexWriter> writers =
             new TreeMap<>(LogIndexPartition.OLDEST_FIRST);
 
-    private boolean isNew = true;
+    private boolean wasEmptyOnOpen = true;
     private String rebuildReason = "";
 
     /** Loads the commits and deletes unusable partitions. Only the newest partition's checksums are verified. */
@@ -70,7 +71,7 @@ final class LogIndexCatalog implements Closeable {
         this.folder = folder;
         this.bufferMegabytes = Math.min(BUFFER_MEGABYTES, heapBytes / 8.0 / (1 << 20));
         this.documentsMax = documentsMax;
-        LUCENE.setLevel(java.util.logging.Level.SEVERE);
+        LUCENE_LOGGER.setLevel(java.util.logging.Level.SEVERE);
         List<LogIndexPartition> storedPartitions = new ArrayList<>();
         try (Stream<Path> files = Files.list(Files.createDirectories(folder))) {
             for (Path file : files.toList()) {
@@ -87,16 +88,16 @@ final class LogIndexCatalog implements Closeable {
         }
         storedPartitions.sort(LogIndexPartition.OLDEST_FIRST);
         for (LogIndexPartition each : storedPartitions) {
-            isNew = false;
-            load(each, each.equals(storedPartitions.getLast()));
+            wasEmptyOnOpen = false;
+            loadOrDeletePartition(each, each.equals(storedPartitions.getLast()));
         }
     }
 
-    private void load(LogIndexPartition partition, boolean verifies) throws IOException {
+    private void loadOrDeletePartition(LogIndexPartition partition, boolean verifies) throws IOException {
         Map<String, StoredSlice> slices = Map.of();
         try (Directory directory = FSDirectory.open(partition.folder)) {
             if (DirectoryReader.indexExists(directory)) {
-                Map<String, StoredSlice> stored = slicesOf(readCommit(partition, directory));
+                Map<String, StoredSlice> stored = slicesOf(readCommitAndUpdateSize(partition, directory));
                 if (verifies) {
                     partition.verify();
                 }
@@ -127,7 +128,8 @@ final class LogIndexCatalog implements Closeable {
     }
 
     /** Reads the latest Lucene commit, and updates the partition's document count and size from it. */
-    private static SegmentInfos readCommit(LogIndexPartition partition, Directory directory) throws IOException {
+    private static SegmentInfos readCommitAndUpdateSize(LogIndexPartition partition, Directory directory)
+            throws IOException {
         SegmentInfos commit = SegmentInfos.readLatestCommit(directory);
         partition.documents = commit.totalMaxDoc();
         partition.bytes = 0;
@@ -152,8 +154,8 @@ final class LogIndexCatalog implements Closeable {
     }
 
     /** Whether no partition existed when the catalog was opened. */
-    boolean isNew() {
-        return isNew;
+    boolean wasEmptyOnOpen() {
+        return wasEmptyOnOpen;
     }
 
     /** Why files were deleted when it was opened; empty if none were. */
@@ -184,38 +186,40 @@ final class LogIndexCatalog implements Closeable {
      * Returns the slice that receives a day's events from this offset, creating a partition if needed. The slice may be
      * empty and not yet registered with {@link #putSlice}.
      */
-    Slice sliceFor(String project, long day, long offset) throws IOException {
+    Slice findOrCreateSlice(String project, long day, long offset) throws IOException {
         ProjectCoverage coverage = coverageOf(project);
         for (Slice each : coverage.slices()) {
-            if (each.range().next() == offset && accepts(each.partition(), day)) {
+            if (each.range().next() == offset && acceptsDocumentsOfDay(each.partition(), day)) {
                 return each;
             }
         }
         LogIndexPartition last = partitions.floorKey(new LogIndexPartition(folder, day, Integer.MAX_VALUE));
-        if (last != null && accepts(last, day) && coverage.in(last).isEmpty()) {
+        if (last != null
+                && acceptsDocumentsOfDay(last, day)
+                && coverage.in(last).isEmpty()) {
             // The partition may still hold documents of a removed slice.
-            writer(last).delete(project);
+            getOrOpenWriter(last).delete(project);
             return new Slice(last, LogIndexCheckpoint.emptyAt(offset));
         }
         LogIndexPartition created =
                 new LogIndexPartition(folder, day, last != null && last.day == day ? last.number + 1 : 0);
         created.markVerified();
         partitions.put(created, new HashSet<>());
-        commit(created, writer(created));
+        commit(created, getOrOpenWriter(created));
         return new Slice(created, LogIndexCheckpoint.emptyAt(offset));
     }
 
-    private boolean accepts(LogIndexPartition partition, long day) {
+    private boolean acceptsDocumentsOfDay(LogIndexPartition partition, long day) {
         return partition.day == day && partition.documents < documentsMax;
     }
 
     /** Returns the partition's writer, which is valid until the next call to this catalog. */
-    LogIndexWriter writer(LogIndexPartition partition) throws IOException {
+    LogIndexWriter getOrOpenWriter(LogIndexPartition partition) throws IOException {
         LogIndexWriter open = writers.get(partition);
         if (open == null) {
             partition.verifyOnce();
             if (writers.size() == WRITERS_MAX) {
-                closeWriter(writers.firstKey());
+                commitAndCloseWriter(writers.firstKey());
             }
             boolean isNewest = partition.equals(partitions.lastKey());
             open = new LogIndexWriter(partition, isNewest ? bufferMegabytes : bufferMegabytes / 2);
@@ -228,21 +232,21 @@ final class LogIndexCatalog implements Closeable {
         return writers.containsKey(partition);
     }
 
-    private void closeWriter(LogIndexPartition partition) throws IOException {
+    private void commitAndCloseWriter(LogIndexPartition partition) throws IOException {
         try (LogIndexWriter open = Objects.requireNonNull(writers.remove(partition));
                 Directory directory = FSDirectory.open(partition.folder)) {
             commit(partition, open);
             // Switch searches from the writer's near-real-time reader to the commit.
             partition.unpin();
-            var _ = readCommit(partition, directory);
+            var _ = readCommitAndUpdateSize(partition, directory);
         }
     }
 
     /** Closes the writers of earlier days and of full partitions. */
-    void closeIdleWriters(long today) throws IOException {
+    void closeWritersOfOldOrFullPartitions(long today) throws IOException {
         for (LogIndexPartition each : List.copyOf(writers.keySet())) {
-            if (!accepts(each, today)) {
-                closeWriter(each);
+            if (!acceptsDocumentsOfDay(each, today)) {
+                commitAndCloseWriter(each);
             }
         }
     }
@@ -255,15 +259,15 @@ final class LogIndexCatalog implements Closeable {
      */
     void removeSlice(String project, LogIndexPartition partition, boolean deletesDocuments) throws IOException {
         projects.put(project, coverageOf(project).without(partition));
-        Set<String> others = partitions.getOrDefault(partition, new HashSet<>());
-        others.remove(project);
-        if (others.isEmpty()) {
+        Set<String> remainingProjects = partitions.getOrDefault(partition, new HashSet<>());
+        remainingProjects.remove(project);
+        if (remainingProjects.isEmpty()) {
             partitions.remove(partition);
             partition.expire();
             IOUtils.close(writers.remove(partition));
             IOUtils.rm(partition.folder);
         } else if (deletesDocuments) {
-            writer(partition).delete(project);
+            getOrOpenWriter(partition).delete(project);
         }
     }
 
@@ -276,7 +280,7 @@ final class LogIndexCatalog implements Closeable {
     }
 
     /** Throws if a writer has failed, or if a partition on which a search has failed is damaged. */
-    void check(boolean verifiesSuspects) throws IOException {
+    void throwIfFailedOrDamaged(boolean verifiesSuspects) throws IOException {
         for (LogIndexWriter each : writers.values()) {
             each.ensureOpen();
         }

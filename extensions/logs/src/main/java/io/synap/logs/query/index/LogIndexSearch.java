@@ -91,7 +91,7 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     private void forEachSegment(SegmentTask work) {
-        runHandlingFailures(() -> {
+        runAndCloseSlices(() -> {
             for (SliceSearcher slice : slices) {
                 for (SliceSearcher.SegmentCandidates segmentCandidates : slice.open()) {
                     work.run(segmentCandidates);
@@ -101,7 +101,11 @@ public final class LogIndexSearch implements AutoCloseable {
         });
     }
 
-    private void runHandlingFailures(SearchTask work) {
+    /**
+     * Runs the task unless this search has already failed, and then closes the slices. A timeout or index corruption is
+     * recorded instead of thrown.
+     */
+    private void runAndCloseSlices(SearchTask work) {
         try {
             if (!isTimedOut && !isDamaged) {
                 work.run();
@@ -153,7 +157,7 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     /** The last record that {@link #read} has examined; null if there is none. */
-    public @Nullable SearchHit reached() {
+    public @Nullable SearchHit lastExaminedHit() {
         return lastExaminedHit;
     }
 
@@ -163,7 +167,7 @@ public final class LogIndexSearch implements AutoCloseable {
      * @param after the hit after which to resume; null to start with the first record
      */
     public void read(boolean newestFirst, @Nullable SearchHit after, Reader reader) {
-        runHandlingFailures(() -> {
+        runAndCloseSlices(() -> {
             TimeOrderedHitIterator hitIterator = new TimeOrderedHitIterator(slices, newestFirst, after);
             for (List<TimeOrderedHitIterator.Next> hits = hitIterator.next(fetcher.prefetchCount());
                     !hits.isEmpty();
@@ -190,7 +194,7 @@ public final class LogIndexSearch implements AutoCloseable {
         long[] count = {0};
         forEachSegment(segmentCandidates -> {
             count[0] += segmentCandidates.match().verified().cardinality();
-            readEach(segmentCandidates, segmentCandidates.match().unverified(), record -> count[0]++);
+            fetchMatchingRecords(segmentCandidates, segmentCandidates.match().unverified(), record -> count[0]++);
         });
         return count[0];
     }
@@ -199,7 +203,7 @@ public final class LogIndexSearch implements AutoCloseable {
     public record Span(long firstNanos, long lastNanos) {}
 
     /** The search's time range. An open end is replaced by the time of the outermost candidate record. */
-    public Span span() {
+    public Span effectiveTimeRange() {
         Span span = new Span(
                 criteria.fromNanos == Long.MIN_VALUE ? newestOrOldestNanos(false) : criteria.fromNanos,
                 criteria.toNanos == Long.MAX_VALUE ? newestOrOldestNanos(true) : criteria.toNanos - 1);
@@ -208,7 +212,7 @@ public final class LogIndexSearch implements AutoCloseable {
 
     private long newestOrOldestNanos(boolean newest) {
         long[] time = {newest ? Long.MIN_VALUE : Long.MAX_VALUE};
-        runHandlingFailures(() -> new TimeOrderedHitIterator(slices, newest, null)
+        runAndCloseSlices(() -> new TimeOrderedHitIterator(slices, newest, null)
                 .next(1)
                 .forEach(first -> time[0] = first.hit().timeNanos()));
         return time[0];
@@ -223,21 +227,22 @@ public final class LogIndexSearch implements AutoCloseable {
      */
     public void countBy(String field, Function<String, Counter> counters) {
         if (!LuceneDocumentBuilder.isIndexed(field)) {
-            throw ExtensionRequest.invalid("'" + field + "' is not a field to group by; use "
-                    + String.join(", ", LuceneDocumentBuilder.FIELDS) + " or " + ListQuerySchema.ATTRIBUTES + "NAME");
+            throw ExtensionRequest.invalid(
+                    "'" + field + "' is not a field to group by; use " + String.join(", ", LuceneDocumentBuilder.FIELDS)
+                            + " or " + ListQuerySchema.ATTRIBUTE_PREFIX + "NAME");
         }
-        countBy(field, record -> LogRecordQuery.FIELDS.textOf(field, record), counters);
+        countByIndexField(field, record -> LogRecordQuery.FIELDS.textOf(field, record), counters);
     }
 
     /** Counts the records by the labels of their streams. */
     public void countByStream(Function<SortedMap<String, String>, Counter> counters) {
-        countBy(
+        countByIndexField(
                 LuceneDocumentBuilder.STREAM,
                 record -> LuceneDocumentBuilder.streamOf(record.labels()),
                 stream -> counters.apply(LuceneDocumentBuilder.labelsOf(stream)));
     }
 
-    private void countBy(String key, Function<Found, String> valueOf, Function<String, Counter> counters) {
+    private void countByIndexField(String key, Function<Found, String> valueOf, Function<String, Counter> counters) {
         forEachSegment(segmentCandidates -> {
             LuceneSegmentSearcher segment = segmentCandidates.segment;
             // Records whose grouping value is not indexed must also be fetched. The rest are counted from the index.
@@ -249,7 +254,7 @@ public final class LogIndexSearch implements AutoCloseable {
             if (!verified.scanIsEmpty()) {
                 new LuceneFacetCounter(segment).countBy(key, verified, counters);
             }
-            readEach(
+            fetchMatchingRecords(
                     segmentCandidates,
                     unverified,
                     record -> counters.apply(valueOf.apply(record))
@@ -258,19 +263,19 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     /** Fetches the documents' records and passes the matching ones to the consumer. */
-    private void readEach(
+    private void fetchMatchingRecords(
             SliceSearcher.SegmentCandidates segmentCandidates, FixedBitSet documents, Consumer<Found> matchConsumer)
             throws IOException {
         NumericDocValues positions = segmentCandidates.segment.numbers(LuceneDocumentBuilder.POSITION);
-        for (int at = LuceneSegmentSearcher.next(documents, 0); at < documents.length(); ) {
-            List<Long> next = new ArrayList<>();
+        for (int documentId = LuceneSegmentSearcher.next(documents, 0); documentId < documents.length(); ) {
+            List<Long> batchPositions = new ArrayList<>();
             for (int count = fetcher.prefetchCount();
-                    next.size() < count && at < documents.length();
-                    at = LuceneSegmentSearcher.next(documents, at + 1)) {
-                next.add(LuceneSegmentSearcher.number(positions, at));
+                    batchPositions.size() < count && documentId < documents.length();
+                    documentId = LuceneSegmentSearcher.next(documents, documentId + 1)) {
+                batchPositions.add(LuceneSegmentSearcher.number(positions, documentId));
             }
-            fetcher.expect(next);
-            for (long position : next) {
+            fetcher.expect(batchPositions);
+            for (long position : batchPositions) {
                 segmentCandidates.segment.checkDeadline();
                 Found record = fetcher.get(position);
                 if (record != null && criteria.searchPredicate.test(record)) {

@@ -55,7 +55,7 @@ final class LogIndexer implements AutoCloseable {
     private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator(LAGGING_VIEW_AGE_MAX);
     private final Thread thread =
             Thread.ofPlatform().name("synap-logs-index").daemon().unstarted(this::run);
-    private final Instant started;
+    private final Instant startTime;
 
     // Confined to the thread.
     private final Map<String, ProjectLogIndexer> projectIndexers = new HashMap<>();
@@ -92,7 +92,7 @@ final class LogIndexer implements AutoCloseable {
     LogIndexer(LogProjectStore store, LogIndexSettings settings) {
         this.settings = settings;
         this.store = store;
-        this.started = Instant.ofEpochMilli(store.nowMillis());
+        this.startTime = Instant.ofEpochMilli(store.nowMillis());
     }
 
     IndexRefreshCoordinator start() {
@@ -111,23 +111,23 @@ final class LogIndexer implements AutoCloseable {
                 laggingRooms.clear();
                 refreshCoordinator.pause(Duration.ofSeconds(1));
             } catch (IOException | RuntimeException | Error e) {
-                handleFailure(e);
+                closeIndexAndBackOff(e);
             }
         }
-        finish();
+        commitAndCloseIndex();
     }
 
     private void runRound() throws IOException {
         Set<String> requestedProjects = refreshCoordinator.takeRequestedProjects();
         if (System.nanoTime() - nextSweepNanos >= 0) {
-            sweep();
+            sweepAllRooms();
         }
         requestedProjects.forEach(this::pollProject);
         if (catalog == null && laggingRooms.isEmpty() && !hasStoredIndex()) {
             return;
         }
-        LogIndexCatalog openCatalog = catalog == null ? open() : catalog;
-        openCatalog.check(refreshCoordinator.takeIntegrityCheckRequest());
+        LogIndexCatalog openCatalog = catalog == null ? openCatalog() : catalog;
+        openCatalog.throwIfFailedOrDamaged(refreshCoordinator.takeIntegrityCheckRequest());
         boolean hasDiskSpace = Files.getFileStore(folder()).getUsableSpace() >= settings.freeBytesMin();
         // Index one unrequested project per round, so that searches neither wait long nor starve other projects.
         Set<String> scheduledProjects = new LinkedHashSet<>(requestedProjects);
@@ -144,7 +144,7 @@ final class LogIndexer implements AutoCloseable {
         }
         if (refreshCoordinator.needsRefresh(
                 requestedProjects.isEmpty() && !endsRebuild ? PUBLISH_INTERVAL : Duration.ZERO)) {
-            publish(openCatalog);
+            publishView(openCatalog);
         }
         if (!isCommitted && (hasElapsed(committedNanos, COMMIT_INTERVAL) || (isRecovering && laggingRooms.isEmpty()))) {
             openCatalog.commit();
@@ -160,16 +160,16 @@ final class LogIndexer implements AutoCloseable {
 
     private Optional<String> mostUrgentProject() {
         String mostUrgentProject = null;
-        long highest = Long.MIN_VALUE;
+        long highestPriority = Long.MIN_VALUE;
         for (Map.Entry<String, RoomInfo> each : laggingRooms.entrySet()) {
             ProjectLogIndexer logIndexer = projectIndexers.get(each.getKey());
             long priority = logIndexer == null ? ProjectLogIndexer.URGENT : logIndexer.priority(each.getValue());
             if (priority == ProjectLogIndexer.URGENT) {
                 return Optional.of(each.getKey());
             }
-            if (mostUrgentProject == null || priority > highest) {
+            if (mostUrgentProject == null || priority > highestPriority) {
                 mostUrgentProject = each.getKey();
-                highest = priority;
+                highestPriority = priority;
             }
         }
         return Optional.ofNullable(mostUrgentProject);
@@ -183,7 +183,7 @@ final class LogIndexer implements AutoCloseable {
      * Lists all rooms, queues those that lag, removes deleted projects from the index and updates the lag metrics. When
      * indexing is idle, also verifies one partition and closes unused writers.
      */
-    private void sweep() throws IOException {
+    private void sweepAllRooms() throws IOException {
         long start = System.nanoTime();
         Set<String> projects = new HashSet<>();
         store.client()
@@ -202,8 +202,11 @@ final class LogIndexer implements AutoCloseable {
         projectIndexers.keySet().retainAll(projects);
         laggingRooms.keySet().retainAll(projects);
         laggingSinceNanos.keySet().retainAll(isRecovering ? projects : laggingRooms.keySet());
-        long since = laggingSinceNanos.values().stream().min(Long::compare).orElse(end);
-        store.counters().indexBehindSeconds.set(Duration.ofNanos(end - since).toSeconds());
+        long oldestLagStartNanos =
+                laggingSinceNanos.values().stream().min(Long::compare).orElse(end);
+        store.counters()
+                .indexBehindSeconds
+                .set(Duration.ofNanos(end - oldestLagStartNanos).toSeconds());
         long batches = 0;
         if (catalog != null) {
             for (String project : catalog.projects().keySet()) {
@@ -217,7 +220,7 @@ final class LogIndexer implements AutoCloseable {
             }
             if (!isRecovering && hasElapsed(lastBusyNanos, SWEEP_INTERVAL)) {
                 catalog.verifyNext();
-                catalog.closeIdleWriters(store.nowMillis() / ProjectLogIndexer.DAY_MILLIS);
+                catalog.closeWritersOfOldOrFullPartitions(store.nowMillis() / ProjectLogIndexer.DAY_MILLIS);
             }
             store.counters().indexBytes.set(catalog.bytes());
         }
@@ -249,7 +252,7 @@ final class LogIndexer implements AutoCloseable {
                 : new ProjectLogIndexer(store, project, openCatalog);
         markDirty();
         try {
-            RoomInfo room = logIndexer.step(
+            RoomInfo room = logIndexer.syncForOneTimeSlice(
                     hasDiskSpace, isRequested || logIndexer.priority(polledRoom) != ProjectLogIndexer.URGENT);
             projectIndexers.put(project, logIndexer);
             if (hasDiskSpace && logIndexer.hasWork(room)) {
@@ -271,7 +274,7 @@ final class LogIndexer implements AutoCloseable {
         isCommitted = false;
     }
 
-    private void publish(LogIndexCatalog openCatalog) throws IOException {
+    private void publishView(LogIndexCatalog openCatalog) throws IOException {
         openCatalog.refresh();
         Map<String, ProjectCoverage> validatedCoverage = openCatalog.projects();
         // Publish only projects whose indexer has compared the stored index with their room.
@@ -318,18 +321,19 @@ final class LogIndexer implements AutoCloseable {
         return temporaryDirectory.index();
     }
 
-    private LogIndexCatalog open() throws IOException {
+    private LogIndexCatalog openCatalog() throws IOException {
         LogIndexCatalog openCatalog =
                 new LogIndexCatalog(folder(), store.settings().heapBytesMax(), settings.partitionRecordsMax());
         catalog = openCatalog;
         // An index should exist if this process has opened one before, or if records predate this process.
         boolean hadRecords = committedNanos != 0
                 || laggingRooms.values().stream()
-                        .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
+                        .anyMatch(
+                                room -> room.oldest().filter(startTime::isAfter).isPresent());
         if (!openCatalog.rebuildReason().isEmpty()) {
             LOG.warn("the search index is rebuilt from the records, because {}", openCatalog.rebuildReason());
             markRebuilding(openCatalog.rebuildReason());
-        } else if (openCatalog.isNew() && hadRecords && !isRebuilding) {
+        } else if (openCatalog.wasEmptyOnOpen() && hadRecords && !isRebuilding) {
             LOG.warn("the search index is missing, and is built from the records");
             markRebuilding("the index was missing");
         }
@@ -346,7 +350,7 @@ final class LogIndexer implements AutoCloseable {
     }
 
     /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */
-    private void handleFailure(Throwable failure) {
+    private void closeIndexAndBackOff(Throwable failure) {
         try {
             closeCatalog();
             if (failure instanceof LogIndexPartition.DamagedIndexException damaged) {
@@ -389,7 +393,7 @@ final class LogIndexer implements AutoCloseable {
         }
     }
 
-    private void finish() {
+    private void commitAndCloseIndex() {
         refreshCoordinator.publish(LogIndexView.NONE);
         try {
             if (publishedCatalog != null) {

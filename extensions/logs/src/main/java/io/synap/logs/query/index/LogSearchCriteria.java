@@ -83,7 +83,7 @@ public final class LogSearchCriteria {
             Collection<String> patternIds) {
         SearchFilterCompiler filters = new SearchFilterCompiler(store.rooms(project));
         // Called only to validate the filters.
-        var _ = LogRecordQuery.filter(arguments);
+        var _ = LogRecordQuery.compileRecordFilter(arguments);
         long from = Long.MIN_VALUE;
         long to = Long.MAX_VALUE;
         List<SearchPredicate> conjuncts = new ArrayList<>();
@@ -128,7 +128,7 @@ public final class LogSearchCriteria {
                     .map(PhrasePredicate::hint)
                     .forEach(conjuncts::add);
             conjuncts.add(new SearchPredicate.Unindexed(
-                    LogRecordQuery.filter(SnakeCaseJson.object().set("search", arguments.get("search")))));
+                    LogRecordQuery.compileRecordFilter(SnakeCaseJson.object().set("search", arguments.get("search")))));
         }
         return new LogSearchCriteria(project, from, to, new SearchPredicate.All(conjuncts));
     }

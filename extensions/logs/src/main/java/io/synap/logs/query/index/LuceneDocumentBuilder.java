@@ -94,8 +94,8 @@ final class LuceneDocumentBuilder {
 
     static boolean isIndexed(String field) {
         return FIELDS.contains(field)
-                || (field.startsWith(ListQuerySchema.ATTRIBUTES)
-                        && !field.equals(ListQuerySchema.ATTRIBUTES + LogRecord.TEMPLATE));
+                || (field.startsWith(ListQuerySchema.ATTRIBUTE_PREFIX)
+                        && !field.equals(ListQuerySchema.ATTRIBUTE_PREFIX + LogRecord.TEMPLATE_ATTRIBUTE));
     }
 
     /** Builds the document, which is reused by the next call. */
@@ -121,7 +121,7 @@ final class LuceneDocumentBuilder {
             if (++attributes > ATTRIBUTES_MAX || name.length() > VALUE_CHARS_MAX || name.indexOf('\0') >= 0) {
                 keys.add("", MORE_ATTRIBUTES, "");
             } else {
-                addValue(ListQuerySchema.ATTRIBUTES, name, each.getValue());
+                addValue(ListQuerySchema.ATTRIBUTE_PREFIX, name, each.getValue());
             }
         }
         return document;

@@ -46,7 +46,7 @@ final class ProjectLogIndexer {
     /** The priority of all work but backfills. */
     static final long URGENT = Long.MAX_VALUE;
 
-    static final int READ_EVENTS = 16;
+    static final int EVENTS_PER_READ = 16;
     /** The time slice after which other projects get the indexer thread. */
     static final Duration TIME_SLICE = Duration.ofMillis(100);
 
@@ -80,7 +80,8 @@ final class ProjectLogIndexer {
     }
 
     boolean hasWork(RoomInfo room) {
-        return !room.equals(caughtUpRoom) || (mayReadHistory() && (purgeScan.hasWork() || backfillDay.isPresent()));
+        return !room.equals(caughtUpRoom)
+                || (isHistoryBackoffOver() && (purgeScan.hasWork() || backfillDay.isPresent()));
     }
 
     /**
@@ -98,19 +99,19 @@ final class ProjectLogIndexer {
      * @param backfills false while another project may have a later day to backfill
      * @return the room's state at the start of the step
      */
-    RoomInfo step(boolean hasDiskSpace, boolean backfills) throws IOException {
+    RoomInfo syncForOneTimeSlice(boolean hasDiskSpace, boolean backfills) throws IOException {
         RoomInfo room = rooms.records().info();
         RoomState state = RoomState.of(room);
-        dropExpired(state, hasDiskSpace);
+        dropObsoleteIndexData(state, hasDiskSpace);
         truncateToCommonPrefix(state);
-        readHistory(() -> purgeScan.step(state));
+        runOrPostponeHistoryRead(() -> purgeScan.step(state));
         timeSliceStartNanos = System.nanoTime();
         if (hasDiskSpace && coverage().tailEventCount(room) > 0) {
             indexTail(room, state.first());
         }
         caughtUpRoom = coverage().tailEventCount(room) == 0 ? room : null;
-        readHistory(() -> {
-            survey(state.first());
+        runOrPostponeHistoryRead(() -> {
+            surveyGapTimeRanges(state.first());
             Optional<SurveyedDay> day = nextBackfill(state.first());
             if (hasDiskSpace && backfills && day.isPresent() && hasTimeLeft()) {
                 indexRange(day.get().range().first(), day.get().range().next());
@@ -128,7 +129,7 @@ final class ProjectLogIndexer {
     /** Indexes the tail. Unreadable events are skipped and become a gap, which the backfill retries. */
     private void indexTail(RoomInfo room, long firstOffset) throws IOException {
         try {
-            indexRange(startOfTail(room, firstOffset), room.nextOffset());
+            indexRange(chooseTailStartOffset(room, firstOffset), room.nextOffset());
         } catch (SynapClientException e) {
             if (!e.is(ErrorCode.HISTORY_UNREADABLE)) {
                 throw e;
@@ -136,7 +137,7 @@ final class ProjectLogIndexer {
             RoomEvent<byte[]> event = rooms.records()
                     .firstReadable(Math.max(coverage().next(), firstOffset))
                     .orElseThrow(() -> e);
-            indexEvent(event, catalog.sliceFor(project, dayOf(event.streamId()), event.offset()));
+            indexEvent(event, catalog.findOrCreateSlice(project, dayOf(event.streamId()), event.offset()));
         }
     }
 
@@ -148,9 +149,9 @@ final class ProjectLogIndexer {
      * Runs work that reads old events from disk, and postpones it if they are unreadable, so that the tail and other
      * projects are still indexed.
      */
-    private void readHistory(Work work) throws IOException {
+    private void runOrPostponeHistoryRead(Work work) throws IOException {
         try {
-            if (mayReadHistory()) {
+            if (isHistoryBackoffOver()) {
                 work.run();
             }
         } catch (SynapClientException e) {
@@ -162,7 +163,7 @@ final class ProjectLogIndexer {
         }
     }
 
-    private boolean mayReadHistory() {
+    private boolean isHistoryBackoffOver() {
         return System.nanoTime() - historyRetryNanos >= 0;
     }
 
@@ -182,7 +183,7 @@ final class ProjectLogIndexer {
      * Removes index data for events that retention has deleted, or all data if the room was recreated. A partly expired
      * slice is normally trimmed only if its partition has an open writer.
      */
-    private void dropExpired(RoomState room, boolean deletesDocuments) throws IOException {
+    private void dropObsoleteIndexData(RoomState room, boolean deletesDocuments) throws IOException {
         // The room was recreated, or a restore may have brought back purged events, so nothing indexed can be trusted.
         if (!coverage().room().canBecome(room)) {
             boolean hadSlices = !coverage().slices().isEmpty();
@@ -199,7 +200,7 @@ final class ProjectLogIndexer {
                 catalog.removeSlice(project, each.partition(), deletesDocuments);
             } else if (range.first() < firstOffset
                     && (firstOffset > room.first() || catalog.hasWriter(each.partition()))) {
-                catalog.writer(each.partition()).delete(project, 0, firstOffset);
+                catalog.getOrOpenWriter(each.partition()).delete(project, 0, firstOffset);
                 catalog.putSlice(project, each.with(each.checkpoint().withOffsets(firstOffset, range.next())));
             }
         }
@@ -211,12 +212,13 @@ final class ProjectLogIndexer {
         while (!coverage().slices().isEmpty()) {
             Slice last = coverage().slices().getLast();
             LogIndexCheckpoint common = last.checkpoint();
-            while (!common.marks().isEmpty() && !roomMatches(common.marks().getLast())) {
+            while (!common.marks().isEmpty()
+                    && !roomHasMarkedEvent(common.marks().getLast())) {
                 common = common.rollBackOneMark();
             }
             if (!common.marks().isEmpty()) {
                 if (common.next() < last.range().next()) {
-                    catalog.writer(last.partition())
+                    catalog.getOrOpenWriter(last.partition())
                             .delete(project, common.next(), last.range().next());
                     catalog.putSlice(project, last.with(common));
                 }
@@ -236,7 +238,7 @@ final class ProjectLogIndexer {
     }
 
     /** Whether the room still has an event with the mark's offset and checksum. */
-    private boolean roomMatches(LogIndexCheckpoint.Mark mark) {
+    private boolean roomHasMarkedEvent(LogIndexCheckpoint.Mark mark) {
         List<RoomEvent<byte[]>> events = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> read(From.offset(mark.offset()), 1))
                 .orElse(List.of());
@@ -248,7 +250,7 @@ final class ProjectLogIndexer {
      * Returns the offset at which to continue indexing: the next unindexed one if the index is nearly current,
      * otherwise the first of the room's newest day.
      */
-    private long startOfTail(RoomInfo room, long firstOffset) {
+    private long chooseTailStartOffset(RoomInfo room, long firstOffset) {
         long next = Math.max(coverage().next(), firstOffset);
         long newestDay = dayOf(room.lastStreamId());
         // The index is nearly current if its last slice is from the newest day, or from the day before and the tail is
@@ -291,14 +293,14 @@ final class ProjectLogIndexer {
                 return;
             }
             for (RoomEvent<byte[]> event : events) {
-                indexEvent(event, catalog.sliceFor(project, dayOf(event.streamId()), next));
+                indexEvent(event, catalog.findOrCreateSlice(project, dayOf(event.streamId()), next));
                 next = event.offset() + 1;
             }
         } while (next < to && hasTimeLeft());
     }
 
     private void indexEvent(RoomEvent<byte[]> event, Slice slice) throws IOException {
-        LogIndexWriter writer = catalog.writer(slice.partition());
+        LogIndexWriter writer = catalog.getOrOpenWriter(slice.partition());
         List<Found> records = recordsOf(event);
         BatchRange times = slice.range();
         for (Found each : records) {
@@ -329,7 +331,7 @@ final class ProjectLogIndexer {
     }
 
     /** Records the ingestion day and record time range of the events in the gaps, until the time slice ends. */
-    private void survey(long firstOffset) {
+    private void surveyGapTimeRanges(long firstOffset) {
         for (Optional<BatchRange> part = firstUnsurveyed(firstOffset);
                 part.isPresent() && hasTimeLeft();
                 part = firstUnsurveyed(firstOffset)) {
@@ -341,7 +343,7 @@ final class ProjectLogIndexer {
                         0, BatchRange.emptyAt(next).withOffsets(next, part.get().next()));
             }
             for (RoomEvent<byte[]> event : events) {
-                long[] minAndMaxMillis = LogRecord.timesOf(event);
+                long[] minAndMaxMillis = LogRecord.timeRangeMillisOf(event);
                 addSurveyed(
                         dayOf(event.streamId()),
                         new BatchRange(
@@ -415,7 +417,7 @@ final class ProjectLogIndexer {
 
     /** Reads the first page of events in [from, to). */
     static List<RoomEvent<byte[]>> readPage(LogProjectRooms rooms, long from, long to) {
-        return rooms.records().read(ReadOptions.from(From.offset(from)).limit(READ_EVENTS)).events().stream()
+        return rooms.records().read(ReadOptions.from(From.offset(from)).limit(EVENTS_PER_READ)).events().stream()
                 .filter(event -> event.offset() < to)
                 .toList();
     }

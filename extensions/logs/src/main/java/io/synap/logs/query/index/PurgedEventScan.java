@@ -87,7 +87,7 @@ final class PurgedEventScan {
             setRoom(room, Math.min(holesAtScanStart, room.holes()));
             if (!coverage().slices().isEmpty()) {
                 // Only partitions with an open writer are committed, so open this one to persist the count.
-                var _ = catalog.writer(coverage().slices().getLast().partition());
+                var _ = catalog.getOrOpenWriter(coverage().slices().getLast().partition());
             }
         }
     }
@@ -123,7 +123,7 @@ final class PurgedEventScan {
 
     private void deleteUpTo(Slice slice, long offset) throws IOException {
         if (offset > nextOffset) {
-            catalog.writer(slice.partition()).delete(rooms.project(), nextOffset, offset);
+            catalog.getOrOpenWriter(slice.partition()).delete(rooms.project(), nextOffset, offset);
             nextOffset = offset;
         }
     }

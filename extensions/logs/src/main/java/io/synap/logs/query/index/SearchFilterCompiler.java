@@ -32,7 +32,7 @@ final class SearchFilterCompiler {
     /** @throws SynapException INVALID_ARGUMENT */
     SearchPredicate compile(String field, String operator, JsonNode argument) {
         ObjectNode filterJson = SnakeCaseJson.object().set(field + "__" + operator, argument);
-        Predicate<Found> filter = LogRecordQuery.filter(filterJson);
+        Predicate<Found> filter = LogRecordQuery.compileRecordFilter(filterJson);
         if (!LuceneDocumentBuilder.isIndexed(field)) {
             return new SearchPredicate.Unindexed(filter);
         }
@@ -55,7 +55,7 @@ final class SearchFilterCompiler {
             throw ExtensionRequest.invalid("a search names at most " + PATTERN_IDS_MAX + " patterns");
         }
         Set<String> resolvedIds = new HashSet<>();
-        ids.forEach(id -> resolvedIds.addAll(id.isEmpty() ? Set.of(id) : patterns.ids(id)));
+        ids.forEach(id -> resolvedIds.addAll(id.isEmpty() ? Set.of(id) : patterns.currentAndFormerIds(id)));
         return SearchPredicate.Value.in(PATTERN, resolvedIds);
     }
 }

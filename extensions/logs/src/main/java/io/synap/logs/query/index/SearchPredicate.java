@@ -154,7 +154,7 @@ interface SearchPredicate {
                 throws IOException {
             // An empty indexed value marks a value that was too long to index.
             FixedBitSet matches = segment.withKey(field, "", within);
-            if (field.startsWith(ListQuerySchema.ATTRIBUTES)) {
+            if (field.startsWith(ListQuerySchema.ATTRIBUTE_PREFIX)) {
                 matches.or(segment.withKey(LuceneDocumentBuilder.MORE_ATTRIBUTES, "", within));
             }
             return matches;

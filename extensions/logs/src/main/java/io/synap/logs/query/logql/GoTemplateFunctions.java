@@ -98,7 +98,7 @@ final class GoTemplateFunctions {
         this.regexes = regexes;
     }
 
-    static boolean isTrue(Object value) {
+    static boolean isTruthy(Object value) {
         return switch (value) {
             case Boolean truth -> truth;
             case String text -> !text.isEmpty();
@@ -112,7 +112,7 @@ final class GoTemplateFunctions {
      *
      * @throws IllegalArgumentException if there is no such function with this many arguments
      */
-    Term call(String name, List<Term> terms) {
+    Term compileCall(String name, List<Term> terms) {
         if (terms.isEmpty() && (name.equals("__line__") || name.equals("__timestamp__"))) {
             return name.equals("__line__")
                     ? scope -> scope.entry().text()
@@ -123,7 +123,7 @@ final class GoTemplateFunctions {
         }
         Definition definition =
                 name.equals("count") || name.equals("regexReplaceAll") || name.equals("regexReplaceAllLiteral")
-                        ? regexFunction(name, terms)
+                        ? compileRegexFunction(name, terms)
                         : DEFINITIONS.get(name);
         if (definition == null) {
             throw GoTemplateParser.invalid("function \"" + name + "\" is not supported");
@@ -153,14 +153,14 @@ final class GoTemplateFunctions {
         Object value = "";
         for (Term term : terms) {
             value = term.value(scope);
-            if (isTrue(value) == stopValue) {
+            if (isTruthy(value) == stopValue) {
                 break;
             }
         }
         return value;
     }
 
-    private Definition regexFunction(String name, List<Term> terms) {
+    private Definition compileRegexFunction(String name, List<Term> terms) {
         if (terms.isEmpty() || !(terms.getFirst() instanceof GoTemplateParser.Constant(String regex))) {
             throw GoTemplateParser.invalid("the first argument of " + name + " must be a regular expression in quotes");
         }
@@ -184,13 +184,14 @@ final class GoTemplateFunctions {
         });
     }
 
-    private static void define(String names, int argumentsMin, int argumentsMax, Function<Arguments, Object> body) {
-        Stream.of(names.split(" "))
+    private static void define(
+            String spaceSeparatedNames, int argumentsMin, int argumentsMax, Function<Arguments, Object> body) {
+        Stream.of(spaceSeparatedNames.split(" "))
                 .forEach(name -> DEFINITIONS.put(name, new Definition(argumentsMin, argumentsMax, body)));
     }
 
-    private static void define(String names, int arguments, Function<Arguments, Object> body) {
-        define(names, arguments, arguments, body);
+    private static void define(String spaceSeparatedNames, int arguments, Function<Arguments, Object> body) {
+        define(spaceSeparatedNames, arguments, arguments, body);
     }
 
     private static void defineStringFunctions() {
@@ -310,8 +311,8 @@ final class GoTemplateFunctions {
         define("contains", 2, args -> args.text(1).contains(args.text(0)));
         define("hasPrefix", 2, args -> args.text(1).startsWith(args.text(0)));
         define("hasSuffix", 2, args -> args.text(1).endsWith(args.text(0)));
-        define("default", 2, args -> args.values().get(isTrue(args.values().get(1)) ? 1 : 0));
-        define("not", 1, args -> !isTrue(args.values().getFirst()));
+        define("default", 2, args -> args.values().get(isTruthy(args.values().get(1)) ? 1 : 0));
+        define("not", 1, args -> !isTruthy(args.values().getFirst()));
         define(
                 "eq",
                 2,

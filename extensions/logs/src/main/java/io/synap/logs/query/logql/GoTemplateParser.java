@@ -73,7 +73,7 @@ final class GoTemplateParser {
         }
         String word = peekWord();
         if (word.equals("if") || word.equals("with")) {
-            return nested(this::parseBranch);
+            return parseWithDepthLimit(this::parseIfOrWith);
         }
         int start = position;
         position += word.length();
@@ -92,17 +92,17 @@ final class GoTemplateParser {
         return value;
     }
 
-    private Term parseBranch() {
+    private Term parseIfOrWith() {
         boolean isWith = takeWord().equals("with");
         Term condition = parsePipeline();
         expectActionEnd();
         withDepth += isWith ? 1 : 0;
         GoTemplate then = parseBody();
         withDepth -= isWith ? 1 : 0;
-        Term otherwise = parseElse();
+        Term otherwise = parseElseAndEnd();
         return scope -> {
             Object value = condition.value(scope);
-            if (!GoTemplateFunctions.isTrue(value)) {
+            if (!GoTemplateFunctions.isTruthy(value)) {
                 return otherwise.value(scope);
             }
             if (!isWith) {
@@ -115,11 +115,11 @@ final class GoTemplateParser {
         };
     }
 
-    private Term parseElse() {
+    private Term parseElseAndEnd() {
         Term otherwise = _ -> "";
         if (accept("else")) {
             if (peekWord().equals("if") || peekWord().equals("with")) {
-                return nested(this::parseBranch);
+                return parseWithDepthLimit(this::parseIfOrWith);
             }
             expectActionEnd();
             otherwise = parseBody()::text;
@@ -147,22 +147,22 @@ final class GoTemplateParser {
             arguments.add(parseOperand());
         }
         arguments.addAll(piped);
-        return function(name, arguments);
+        return compileCall(name, arguments);
     }
 
-    private Term function(String name, List<Term> arguments) {
+    private Term compileCall(String name, List<Term> arguments) {
         if (UNSUPPORTED.contains(name)) {
             throw invalid("\"" + name + "\" is not supported");
         }
         if (++callCount > LogQlTokenStream.PARTS_MAX) {
             throw invalid("it has more than " + LogQlTokenStream.PARTS_MAX + " calls");
         }
-        return functions.call(name, arguments);
+        return functions.compileCall(name, arguments);
     }
 
     private Term parseOperand() {
         if (accept("(")) {
-            Term inner = nested(this::parsePipeline);
+            Term inner = parseWithDepthLimit(this::parsePipeline);
             if (!accept(")")) {
                 throw invalid("unclosed left parenthesis");
             }
@@ -184,11 +184,11 @@ final class GoTemplateParser {
             throw invalid(position == text.length() ? "unclosed action" : "unexpected \"" + charAt(position) + "\"");
         }
         if (isFunction(word)) {
-            return function(word, List.of());
+            return compileCall(word, List.of());
         }
         if (word.startsWith("$")
                 || (word.startsWith(".") && !LogQlLexer.isDigit(charAt(position - word.length() + 1)))) {
-            return reference(word);
+            return compileReference(word);
         }
         if (word.equals("true") || word.equals("false")) {
             return new Constant(word.equals("true"));
@@ -198,7 +198,7 @@ final class GoTemplateParser {
     }
 
     /** Compiles a reference to a variable, to all labels ("." or "$"), or to one label (".name" or "$.name"). */
-    private Term reference(String word) {
+    private Term compileReference(String word) {
         if (variables.contains(word) || (word.equals(".") && withDepth > 0)) {
             return scope -> scope.variables().getOrDefault(word, "");
         }
@@ -218,7 +218,7 @@ final class GoTemplateParser {
         return scope -> scope.entry().get(name);
     }
 
-    private Term nested(Supplier<Term> inner) {
+    private Term parseWithDepthLimit(Supplier<Term> inner) {
         if (++depth > LogQlTokenStream.DEPTH_MAX) {
             throw invalid("it nests deeper than " + LogQlTokenStream.DEPTH_MAX + " levels");
         }

@@ -131,7 +131,7 @@ final class LogQlMetricParser {
         SampleAggregate.Fold fold = SampleAggregate.Fold.valueOf(name.toUpperCase(Locale.ROOT));
         VectorAggregation unoptimized = new VectorAggregation(fold, grouping, inner);
         return inner instanceof RangeAggregation range
-                ? range.pushDown(fold, grouping).orElse(unoptimized)
+                ? range.pushDownAggregation(fold, grouping).orElse(unoptimized)
                 : unoptimized;
     }
 

@@ -85,9 +85,9 @@ final class LogQlPipelineParser {
     }
 
     /** Reads a string literal and converts it. Conversion errors are reported at the literal's position. */
-    private static <T> T parseStringArgument(LogQlTokenStream tokens, Function<String, T> reader) {
+    private static <T> T parseStringArgument(LogQlTokenStream tokens, Function<String, T> converter) {
         String text = tokens.string();
-        return tokens.checked(() -> reader.apply(text));
+        return tokens.checked(() -> converter.apply(text));
     }
 
     /**
@@ -96,7 +96,7 @@ final class LogQlPipelineParser {
      */
     private void parseLineFilter(String operator) {
         List<Predicate<String>> tests = new ArrayList<>();
-        List<String> words = List.of();
+        List<String> literals = List.of();
         do {
             tokens.countPart();
             if (operator.endsWith("=") && tokens.is("ip")) {
@@ -104,13 +104,13 @@ final class LogQlPipelineParser {
                 continue;
             }
             String text = tokens.string();
-            tests.add(tokens.checked(() -> lineTest(operator.charAt(1), text)));
-            words = operator.equals("|=")
+            tests.add(tokens.checked(() -> compileLinePredicate(operator.charAt(1), text)));
+            literals = operator.equals("|=")
                     ? List.of(text)
                     : operator.equals("|~") ? BoundedRegexCompiler.literalAlternatives(text) : List.of();
         } while (tokens.accept("or"));
         // A single literal that every matching line must contain lets the search index prefilter the lines.
-        List<String> requiredSubstrings = tests.size() == 1 && words.size() == 1 ? words : List.of();
+        List<String> requiredSubstrings = tests.size() == 1 && literals.size() == 1 ? literals : List.of();
         // Grafana's query builder starts with a filter for the empty text, which keeps every line.
         if (!requiredSubstrings.contains("")) {
             Predicate<String> any = tests.stream().reduce(Predicate::or).orElseThrow();
@@ -119,7 +119,7 @@ final class LogQlPipelineParser {
         }
     }
 
-    private Predicate<String> lineTest(char kind, String text) {
+    private Predicate<String> compileLinePredicate(char kind, String text) {
         return switch (kind) {
             case '~' -> tokens.regexes().partialMatchPredicate(text);
             case '>' -> LogQlLinePattern.parse(text, /* isFilter= */ true)::matches;
@@ -186,7 +186,7 @@ final class LogQlPipelineParser {
     }
 
     /** Reads {@code label="expression", label}, if a label follows. */
-    private <T> Map<String, T> parseExtractions(Function<String, T> reader) {
+    private <T> Map<String, T> parseExtractions(Function<String, T> converter) {
         Map<String, T> extractions = new LinkedHashMap<>();
         if (tokens.is(LogQlLexer.Kind.IDENTIFIER)) {
             do {
@@ -195,8 +195,8 @@ final class LogQlPipelineParser {
                 extractions.put(
                         name,
                         tokens.accept("=")
-                                ? parseStringArgument(tokens, reader)
-                                : tokens.checked(() -> reader.apply(name)));
+                                ? parseStringArgument(tokens, converter)
+                                : tokens.checked(() -> converter.apply(name)));
             } while (tokens.accept(","));
         }
         return extractions;

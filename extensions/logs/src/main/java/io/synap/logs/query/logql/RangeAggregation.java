@@ -31,7 +31,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
      * Pushes an enclosing aggregation into this function if that gives the same result. High-cardinality labels then
      * cost no memory.
      */
-    Optional<LogQlMetricExpression> pushDown(SampleAggregate.Fold outer, LabelGrouping outerGrouping) {
+    Optional<LogQlMetricExpression> pushDownAggregation(SampleAggregate.Fold outer, LabelGrouping outerGrouping) {
         boolean isSameFold = outer == function.fold
                 && (outer == SampleAggregate.Fold.SUM
                         || outer == SampleAggregate.Fold.MIN
@@ -70,7 +70,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
                 addSample(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
             }
         };
-        LogQlLineSource.CountResult countResult = countFromIndex(evaluation, scan, counter);
+        LogQlLineSource.CountResult countResult = tryCountFromIndex(evaluation, scan, counter);
         boolean isComplete = countResult != LogQlLineSource.CountResult.DECLINED
                 ? countResult == LogQlLineSource.CountResult.COMPLETE
                 : evaluation.lines.read(
@@ -89,7 +89,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
         return function == LogQlRangeFunction.ABSENT_OVER_TIME ? absentSeries(evaluation, series, isComplete) : series;
     }
 
-    private LogQlLineSource.CountResult countFromIndex(
+    private LogQlLineSource.CountResult tryCountFromIndex(
             LogQlMetricContext evaluation, LogQlLineSource.Scan scan, LogQlLineSource.Counter counter) {
         Optional<Set<String>> labelsRead = range.pipeline().labelsRead();
         QueryTimeSteps steps = evaluation.steps;

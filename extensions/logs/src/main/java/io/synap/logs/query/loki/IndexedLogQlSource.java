@@ -66,7 +66,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     private @Nullable LogIndexLag lag;
 
     /** The time that the first search waited for the index to catch up. It does not count towards the timeout. */
-    private long waitedNanos;
+    private long indexWaitNanos;
 
     private boolean isPartial;
     private long processedLines;
@@ -143,7 +143,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     }
 
     /** Passes each line's time and size to its stream's counter. A stream's counter may be requested more than once. */
-    void countLineSizes(Scan scan, Function<SortedMap<String, String>, LogIndexSearch.Counter> counters) {
+    void countLinesByStream(Scan scan, Function<SortedMap<String, String>, LogIndexSearch.Counter> counters) {
         search(criteriaFor(scan), search -> search.countByStream(counters));
     }
 
@@ -153,26 +153,26 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         // of its lines, so decline unless it is the level and no attribute can override the indexed level.
         Set<String> missingLabels = new HashSet<>();
         if (!labels.isEmpty()) {
-            countLineSizes(scan, stream -> {
+            countLinesByStream(scan, stream -> {
                 labels.stream().filter(name -> !stream.containsKey(name)).forEach(missingLabels::add);
                 return (_, _) -> {};
             });
         }
-        if (!LEVEL_LABELS.containsAll(missingLabels) || (!missingLabels.isEmpty() && hasLevelAttributes(scan))) {
+        if (!LEVEL_LABELS.containsAll(missingLabels) || (!missingLabels.isEmpty() && mayHaveLevelAttributes(scan))) {
             return CountResult.DECLINED;
         }
         StepAccumulator accumulator = new StepAccumulator(scan, stepNanos, counter);
         if (missingLabels.contains(LokiStreamLabels.LEVEL)) {
             countByLevel(scan, accumulator);
         } else {
-            countLineSizes(scan, stream -> accumulator.counterFor(stream, Map.of()));
+            countLinesByStream(scan, stream -> accumulator.counterFor(stream, Map.of()));
         }
         accumulator.flush();
         return isPartial ? CountResult.PARTIAL : CountResult.COMPLETE;
     }
 
     /** Whether a record in the time range has one of {@link #LEVEL_ATTRIBUTES}. Also true if the search was partial. */
-    private boolean hasLevelAttributes(Scan scan) {
+    private boolean mayHaveLevelAttributes(Scan scan) {
         return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
             long[] matchCount = {0};
             ObjectNode filters = timeRangeFilters(scan).put("attributes." + name + "__isnotnull", true);
@@ -255,7 +255,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     }
 
     private Duration remainingTime() {
-        return timeout.minusNanos(System.nanoTime() - startNanos - waitedNanos);
+        return timeout.minusNanos(System.nanoTime() - startNanos - indexWaitNanos);
     }
 
     /**
@@ -266,7 +266,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         long beforeNanos = System.nanoTime();
         try (LogIndexSearch search =
                 lag == null ? index.search(criteria, remainingTime()) : index.searchAtOnce(criteria, remainingTime())) {
-            waitedNanos += lag == null ? System.nanoTime() - beforeNanos : 0;
+            indexWaitNanos += lag == null ? System.nanoTime() - beforeNanos : 0;
             action.accept(search);
             // Keep the initial lag: lines that arrive during the query do not count as missing.
             if (lag == null || search.isPartial()) {
@@ -301,7 +301,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     }
 
     /** The summary of Loki's statistics. Times are seconds. */
-    Map<String, Number> summary(long returnedEntries) {
+    Map<String, Number> statisticsSummary(long returnedEntries) {
         double seconds = Math.max(1, System.nanoTime() - startNanos) / 1e9;
         return Map.of(
                 "bytesProcessedPerSecond", (long) (processedBytes / seconds),

@@ -81,7 +81,7 @@ public final class LokiApi {
     }
 
     private ExtensionReply execute(ExtensionRequest request, Route route) throws IOException {
-        String project = project(request.namedProject());
+        String project = project(request.projectOrTenantHeader());
         request.caller().require(Permission.READ, project);
         // Throws if the project does not exist.
         var _ = store.rooms(LogProjectStore.checkId("project", project));

@@ -31,7 +31,7 @@ final class LokiResultWriter {
         request.out()
                 .writeObjectField(
                         "stats",
-                        Map.of("summary", new TreeMap<>(request.source().summary(returned))));
+                        Map.of("summary", new TreeMap<>(request.source().statisticsSummary(returned))));
         request.out().writeEndObject();
     }
 

@@ -95,7 +95,7 @@ final class LokiVolumeQuery {
         }
         Map<Map<String, String>, long[]> series = new LinkedHashMap<>();
         largest.forEach(volume -> series.put(volume.getKey(), new long[steps]));
-        request.source().countLineSizes(scan, stream -> {
+        request.source().countLinesByStream(scan, stream -> {
             List<long[]> sums = groups(stream).stream()
                     .map(series::get)
                     .filter(Objects::nonNull)

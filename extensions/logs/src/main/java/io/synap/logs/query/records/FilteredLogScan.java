@@ -67,7 +67,7 @@ public final class FilteredLogScan {
      */
     public boolean forEach(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
-        long first = query.firstOffset(rooms, room);
+        long first = query.findScanStartOffset(rooms, room);
         long eventCount = eventsFrom(first, room);
         double eventsRead = 0;
         Iterator<RoomEvent<byte[]>> iterator = rooms.records()
@@ -90,7 +90,7 @@ public final class FilteredLogScan {
      */
     public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
-        long first = query.firstOffset(rooms, room);
+        long first = query.findScanStartOffset(rooms, room);
         long eventCount = eventsFrom(first, room);
         double eventsRead = 0;
         for (long next = room.nextOffset() - 1; next >= first; ) {
@@ -122,6 +122,7 @@ public final class FilteredLogScan {
     }
 
     private void read(RoomEvent<byte[]> event, Consumer<Found> reader) {
-        query.matching(event).forEach(record -> reader.accept(record.withPattern(patterns.idOf(record.patternId()))));
+        query.matchingRecords(event)
+                .forEach(record -> reader.accept(record.withPattern(patterns.idOf(record.patternId()))));
     }
 }

@@ -31,17 +31,17 @@ public final class LogRecordCommands {
         return newPager(request)
                 .readPage(store.metadata()
                         .activeProjectIds()
-                        .filter(LogRecordQuery.projects(request.arguments()))
+                        .filter(LogRecordQuery.compileProjectFilter(request.arguments()))
                         .filter(id -> request.caller().hasPermission(Permission.READ, id))
                         .toList());
     }
 
     private LogRecordPager newPager(ExtensionRequest request) {
         // Validate the filters even if there are no records.
-        var _ = LogRecordQuery.filter(request.arguments());
+        var _ = LogRecordQuery.compileRecordFilter(request.arguments());
         return new LogRecordPager(store, request, LogProjectRooms.RECORDS, project -> {
             LogRecordQuery query = new LogRecordQuery(store, project, request.arguments());
-            return event -> query.candidates(event).stream()
+            return event -> query.candidateRecords(event).stream()
                     .map(found -> new Row(query, found))
                     .toList();
         });
@@ -60,12 +60,12 @@ public final class LogRecordCommands {
 
         @Override
         public ObjectNode json() {
-            return LogRecordQuery.json(found);
+            return LogRecordQuery.toJson(found);
         }
 
         @Override
         public long chars() {
-            return LogRecordQuery.chars(found.entry());
+            return LogRecordQuery.estimateJsonChars(found.entry());
         }
     }
 }

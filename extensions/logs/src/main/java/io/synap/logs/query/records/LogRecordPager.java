@@ -54,7 +54,7 @@ public final class LogRecordPager {
     }
 
     /** Returns an event's candidate records for one project, in order. */
-    public interface Reader {
+    public interface CandidateExtractor {
         List<? extends Row> candidates(RoomEvent<byte[]> event);
     }
 
@@ -69,7 +69,7 @@ public final class LogRecordPager {
     /** The page size limit in characters, which ends a page of long records early. */
     private static final long PAGE_CHARS_MAX = 2 << 20;
 
-    private static final int READ_EVENTS = 16;
+    private static final int EVENTS_PER_READ = 16;
 
     /** The cursor format: direction, stream id milliseconds, stream id sequence, record index and project. */
     private static final Pattern CURSOR =
@@ -90,7 +90,7 @@ public final class LogRecordPager {
             return new Position(millis, sequence, project, newIndex);
         }
 
-        From from() {
+        From toReadStart() {
             return From.streamId(millis + "-" + sequence);
         }
     }
@@ -98,7 +98,7 @@ public final class LogRecordPager {
     private final LogProjectStore store;
     private final ExtensionRequest request;
     private final String roomPrefix;
-    private final Function<String, Reader> readerFactory;
+    private final Function<String, CandidateExtractor> readerFactory;
     private final boolean descending;
     private final boolean countsTotal;
     private final int limit;
@@ -110,7 +110,7 @@ public final class LogRecordPager {
     /** The next event of each project. */
     private final Queue<Position> heads;
 
-    private final Map<String, Reader> readers = new HashMap<>();
+    private final Map<String, CandidateExtractor> readers = new HashMap<>();
     private final List<ObjectNode> page = new ArrayList<>();
     private long pageChars;
     private long matchCount;
@@ -123,7 +123,7 @@ public final class LogRecordPager {
             LogProjectStore store,
             ExtensionRequest request,
             String roomPrefix,
-            Function<String, Reader> readerFactory) {
+            Function<String, CandidateExtractor> readerFactory) {
         this.roomPrefix = roomPrefix;
         this.readerFactory = readerFactory;
         this.store = store;
@@ -155,13 +155,13 @@ public final class LogRecordPager {
                 Integer.parseInt(parts.group(4)));
     }
 
-    private String cursor(Position position) {
+    private String encodeCursor(Position position) {
         return (descending ? "desc." : "asc.") + position.millis() + "." + position.sequence() + "." + position.index()
                 + "." + position.project();
     }
 
     public ExtensionReply readPage(List<String> projects) {
-        From start = requestCursor != null ? requestCursor.from() : descending ? From.last() : From.first();
+        From start = requestCursor != null ? requestCursor.toReadStart() : descending ? From.last() : From.first();
         for (String project : projects) {
             read(project, start, 1).events().forEach(event -> heads.add(Position.of(project, event)));
         }
@@ -179,16 +179,16 @@ public final class LogRecordPager {
         }
         boolean hasMore = !isComplete || matchCount > offset + page.size();
         // The total is known only if the scan began at the first record and reached the end.
-        ExtensionReply.Value reply = ListQuerySchema.page(
+        ExtensionReply.Value reply = ListQuerySchema.pageReply(
                 request,
                 page,
                 isComplete && requestCursor == null ? matchCount : null,
-                hasMore && nextCursor != null ? cursor(nextCursor) : null);
-        reply.metadata().put("timed_out", !isComplete && !isFull());
+                hasMore && nextCursor != null ? encodeCursor(nextCursor) : null);
+        reply.metadata().put("timed_out", !isComplete && !isPageFull());
         return reply;
     }
 
-    private boolean isFull() {
+    private boolean isPageFull() {
         return page.size() == limit || pageChars > PAGE_CHARS_MAX;
     }
 
@@ -202,8 +202,8 @@ public final class LogRecordPager {
 
     /** Examines the events of one project until another project has an earlier one. */
     private void scanProject(Position head, BooleanSupplier shouldContinue) {
-        Reader reader = readers.computeIfAbsent(head.project(), readerFactory);
-        EventPage<byte[]> eventPage = read(head.project(), head.from(), READ_EVENTS);
+        CandidateExtractor reader = readers.computeIfAbsent(head.project(), readerFactory);
+        EventPage<byte[]> eventPage = read(head.project(), head.toReadStart(), EVENTS_PER_READ);
         List<RoomEvent<byte[]>> events = eventPage.events();
         for (int i = 0; i < events.size(); i++) {
             Position position = Position.of(head.project(), events.get(i));
@@ -211,7 +211,7 @@ public final class LogRecordPager {
             // If the room has more events, leave the last one of this read unexamined and queue it as the start of the
             // next read.
             boolean isNextHead = i > 0 && i == events.size() - 1 && eventPage.more();
-            if (isNextHead || isOtherProjectNext || !examine(reader, events.get(i), position, shouldContinue)) {
+            if (isNextHead || isOtherProjectNext || !collectMatches(reader, events.get(i), position, shouldContinue)) {
                 heads.add(position);
                 return;
             }
@@ -222,20 +222,21 @@ public final class LogRecordPager {
      * Counts an event's matching records and adds them to the page. Returns false if the scan stopped before the end of
      * the event.
      */
-    private boolean examine(Reader reader, RoomEvent<byte[]> event, Position position, BooleanSupplier shouldContinue) {
+    private boolean collectMatches(
+            CandidateExtractor reader, RoomEvent<byte[]> event, Position position, BooleanSupplier shouldContinue) {
         List<? extends Row> records = reader.candidates(event);
         // Move the cursor past an event without candidates.
         if (records.isEmpty()) {
-            advanceCursor(position.withIndex(descending ? 0 : END_INDEX));
+            markExaminedIfAfterCursor(position.withIndex(descending ? 0 : END_INDEX));
         }
         for (Row record : descending ? records.reversed() : records) {
             if (!shouldContinue.getAsBoolean()) {
                 return false;
             }
-            if (advanceCursor(position.withIndex(record.index()))
+            if (markExaminedIfAfterCursor(position.withIndex(record.index()))
                     && record.matches()
                     && ++matchCount > offset
-                    && !isFull()) {
+                    && !isPageFull()) {
                 page.add(record.json());
                 pageChars += record.chars();
             }
@@ -247,11 +248,11 @@ public final class LogRecordPager {
      * Moves the next page's cursor to this position or, once the page is full, counts the position as examined. Returns
      * false if an earlier page already covered it.
      */
-    private boolean advanceCursor(Position position) {
+    private boolean markExaminedIfAfterCursor(Position position) {
         if (requestCursor != null && order.compare(position, requestCursor) <= 0) {
             return false;
         }
-        if (isFull()) {
+        if (isPageFull()) {
             examinedAfterPage++;
         } else {
             nextCursor = position;
@@ -260,8 +261,8 @@ public final class LogRecordPager {
     }
 
     /** Reads events; returns none if the project has since been removed. */
-    private EventPage<byte[]> read(String project, From from, int events) {
+    private EventPage<byte[]> read(String project, From from, int eventLimit) {
         return new RoomHandle(store.client(), roomPrefix + project)
-                .readIfExists(new ReadOptions(from, events, Duration.ZERO, descending));
+                .readIfExists(new ReadOptions(from, eventLimit, Duration.ZERO, descending));
     }
 }

@@ -89,7 +89,7 @@ public final class LogRecordQuery {
         }
 
         private String attribute(String name) {
-            return name.equals(LogRecord.TEMPLATE)
+            return name.equals(LogRecord.TEMPLATE_ATTRIBUTE)
                     ? stored.template()
                     : entry().fields().getOrDefault(name, "");
         }
@@ -101,7 +101,7 @@ public final class LogRecordQuery {
             .time("time_ms", Found::timeMillis)
             .time("received_ms", Found::receivedMillis)
             .text("source", Found::source)
-            .ranked(
+            .orderedEnum(
                     "level",
                     Stream.of(LogEntryLevel.values()).map(LogEntryLevel::text).toList(),
                     row -> row.entry().level().text())
@@ -144,7 +144,7 @@ public final class LogRecordQuery {
      */
     public LogRecordQuery(LogProjectStore store, String project, ObjectNode arguments) {
         this.project = project;
-        recordFilter = filter(arguments);
+        recordFilter = compileRecordFilter(arguments);
         sourceFilter = arguments.path("source").asText();
         fromMillis = timeBoundMillis(arguments, "from", Long.MIN_VALUE);
         toMillis = timeBoundMillis(arguments, "to", Long.MAX_VALUE);
@@ -166,12 +166,13 @@ public final class LogRecordQuery {
      * Returns the offset at which a scan starts. If part of the room is on disk, events before the requested file or
      * time range are skipped, to avoid reading days of history.
      */
-    public long firstOffset(LogProjectRooms rooms, RoomInfo room) {
+    public long findScanStartOffset(LogProjectRooms rooms, RoomInfo room) {
         // Sealed bytes are the part of the room that has moved to history files on disk.
         Optional<String> id = rooms.records().history().sealedBytes() == 0
                 ? Optional.empty()
                 : UploadedFileIds.matches(sourceFilter)
-                        ? Optional.ofNullable(rooms.sources().get(sourceFilter)).map(LogSourceProgress::firstStreamId)
+                        ? Optional.ofNullable(rooms.readSourceProgress().get(sourceFilter))
+                                .map(LogSourceProgress::firstStreamId)
                         : firstStreamIdInRange(rooms);
         return id.map(first -> rooms.records()
                         .first(From.streamId(first))
@@ -228,18 +229,20 @@ public final class LogRecordQuery {
             throw ExtensionRequest.invalid("filters name at most " + PATTERN_IDS_MAX + " patterns");
         }
         Map<String, String> requestedPatternIds = new HashMap<>();
-        ids.forEach(id -> new StoredPatternReader(rooms).ids(id).forEach(part -> requestedPatternIds.put(part, id)));
+        ids.forEach(id -> new StoredPatternReader(rooms)
+                .currentAndFormerIds(id)
+                .forEach(part -> requestedPatternIds.put(part, id)));
         return requestedPatternIds;
     }
 
     /** The projects whose records can pass the filters. */
-    public static Predicate<String> projects(ObjectNode arguments) {
+    public static Predicate<String> compileProjectFilter(ObjectNode arguments) {
         Predicate<Found> filter = FIELDS.filter(selectArguments(PROJECT_FILTERS, arguments));
         return project -> filter.test(new Found(project, "", 0, 0, "", "", PLACEHOLDER_RECORD));
     }
 
     /** Validates and compiles the filters without blocking. */
-    public static Predicate<Found> filter(ObjectNode arguments) {
+    public static Predicate<Found> compileRecordFilter(ObjectNode arguments) {
         ObjectNode times = SnakeCaseJson.object();
         if (arguments.has("from")) {
             times.set("time_ms__gte", arguments.get("from"));
@@ -251,8 +254,8 @@ public final class LogRecordQuery {
     }
 
     /** The records of an event of {@code LogProjectRooms.records()} that pass the filters, in their order. */
-    public List<Found> matching(RoomEvent<byte[]> event) {
-        return candidates(event).stream().filter(recordFilter).toList();
+    public List<Found> matchingRecords(RoomEvent<byte[]> event) {
+        return candidateRecords(event).stream().filter(recordFilter).toList();
     }
 
     boolean matches(Found record) {
@@ -260,13 +263,13 @@ public final class LogRecordQuery {
     }
 
     /** All records of an event; none if a filter excludes the whole event. */
-    List<Found> candidates(RoomEvent<byte[]> event) {
+    List<Found> candidateRecords(RoomEvent<byte[]> event) {
         String batch = event.streamId();
         String source = RawLineBatch.sourceOf(event);
-        long received = LogProjectRooms.receivedMillis(event);
+        long receivedMillis = LogProjectRooms.receivedMillis(event);
         if (deletedFileIds.contains(source)
                 || !LogRecord.canOverlap(event, fromMillis, toMillis)
-                || !eventFilter.test(new Found(project, batch, 0, received, source, "", PLACEHOLDER_RECORD))) {
+                || !eventFilter.test(new Found(project, batch, 0, receivedMillis, source, "", PLACEHOLDER_RECORD))) {
             return List.of();
         }
         List<Found> records = recordsOf(project, event);
@@ -280,11 +283,11 @@ public final class LogRecordQuery {
     /** All records of an event, as they are stored. */
     public static List<Found> recordsOf(String project, RoomEvent<byte[]> event) {
         String source = RawLineBatch.sourceOf(event);
-        long received = LogProjectRooms.receivedMillis(event);
+        long receivedMillis = LogProjectRooms.receivedMillis(event);
         List<Found> records = new ArrayList<>();
         for (LogRecord record : LogRecord.decode(event.value())) {
-            records.add(
-                    new Found(project, event.streamId(), records.size(), received, source, record.patternId(), record));
+            records.add(new Found(
+                    project, event.streamId(), records.size(), receivedMillis, source, record.patternId(), record));
         }
         return records;
     }
@@ -292,20 +295,20 @@ public final class LogRecordQuery {
     /**
      * Decodes only the records at these indexes, which is faster than decoding all. Each is passed with its JSON size.
      */
-    public static void recordsOf(
+    public static void decodeSelectedRecords(
             String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> consumer) {
         String source = RawLineBatch.sourceOf(event);
-        long received = LogProjectRooms.receivedMillis(event);
+        long receivedMillis = LogProjectRooms.receivedMillis(event);
         LogRecord.decode(
                 event.value(),
                 indexes,
                 (index, record, bytes) -> consumer.accept(
-                        new Found(project, event.streamId(), index, received, source, record.patternId(), record),
+                        new Found(project, event.streamId(), index, receivedMillis, source, record.patternId(), record),
                         bytes));
     }
 
     /** Returns a record's JSON, with null for unknown string fields. */
-    public static ObjectNode json(Found record) {
+    public static ObjectNode toJson(Found record) {
         ParsedLogEntry entry = record.entry();
         // Presize the map, so that it is not resized for every exported record.
         ObjectNode json = new ObjectNode(SnakeCaseJson.MAPPER.getNodeFactory(), LinkedHashMap.newLinkedHashMap(18))
@@ -317,28 +320,28 @@ public final class LogRecordQuery {
                 .put("level", entry.level().text())
                 .put("message", entry.message())
                 .put("body", entry.body())
-                .put("logger", orNull(entry.logger()))
-                .put("thread", orNull(entry.thread()))
-                .put("trace_id", orNull(entry.traceId()))
-                .put("span_id", orNull(entry.spanId()))
+                .put("logger", emptyToNull(entry.logger()))
+                .put("thread", emptyToNull(entry.thread()))
+                .put("trace_id", emptyToNull(entry.traceId()))
+                .put("span_id", emptyToNull(entry.spanId()))
                 .put("format", entry.format())
                 .put("lines", entry.lines())
-                .put("pattern_id", orNull(record.patternId()));
+                .put("pattern_id", emptyToNull(record.patternId()));
         if (entry.continuation()) {
             json.put("continuation", true);
         }
-        return json.set("attributes", attributes(record));
+        return json.set("attributes", attributesJson(record));
     }
 
     /** Returns the {@code attributes} object of a record's JSON. */
-    public static ObjectNode attributes(Found record) {
+    public static ObjectNode attributesJson(Found record) {
         ObjectNode attributes = SnakeCaseJson.object();
         record.entry().fields().forEach(attributes::put);
-        return attributes.put(LogRecord.TEMPLATE, record.stored().template());
+        return attributes.put(LogRecord.TEMPLATE_ATTRIBUTE, record.stored().template());
     }
 
     /** The approximate size of an entry's JSON. */
-    public static long chars(ParsedLogEntry entry) {
+    public static long estimateJsonChars(ParsedLogEntry entry) {
         // The template is about as long as the message.
         return entry.body().length()
                 + 2L * entry.message().length()
@@ -348,7 +351,7 @@ public final class LogRecordQuery {
                         .sum();
     }
 
-    private static @Nullable String orNull(String text) {
+    private static @Nullable String emptyToNull(String text) {
         return text.isEmpty() ? null : text;
     }
 }

@@ -5,8 +5,8 @@ import static io.synap.logs.descriptor.LogSearchDescriptors.BY;
 import static io.synap.logs.descriptor.LogSearchDescriptors.FIELD;
 import static io.synap.logs.descriptor.LogSearchDescriptors.GROUPS;
 import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
-import static io.synap.logs.descriptor.LogSearchDescriptors.SEARCH_LIMIT;
 import static io.synap.logs.descriptor.LogSearchDescriptors.STEP_MS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.TOP_VALUES_LIMIT;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -73,7 +73,7 @@ public final class FullTextSearchCommands {
         long stepMillis = request.integer(STEP_MS, 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
         LogSearchQuery query = parseQuery(request);
         try (LogIndexSearch search = startSearch(query.criteria())) {
-            LogIndexSearch.Span span = search.span();
+            LogIndexSearch.Span span = search.effectiveTimeRange();
             HistogramTimeSteps steps =
                     HistogramTimeSteps.over(span.firstNanos(), lastNanos(request, span, stepMillis), stepMillis);
             List<FieldValueCounts.Group> allGroups =
@@ -117,7 +117,7 @@ public final class FullTextSearchCommands {
 
     private ExtensionReply topValues(ExtensionRequest request) {
         String field = request.text(FIELD);
-        int limit = (int) request.integer(SEARCH_LIMIT, 10);
+        int limit = (int) request.integer(TOP_VALUES_LIMIT, 10);
         LogSearchQuery query = parseQuery(request);
         try (LogIndexSearch search = startSearch(query.criteria())) {
             List<FieldValueCounts.Group> allGroups = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)

@@ -72,12 +72,12 @@ final class SearchResultPage {
         if (search.isTimedOut() && matchCount < offset) {
             throw ExtensionRequest.invalid("the search did not reach the offset in time; page with the cursor");
         }
-        SearchHit next = hasMore ? hits.getLast() : search.isTimedOut() ? search.reached() : null;
+        SearchHit next = hasMore ? hits.getLast() : search.isTimedOut() ? search.lastExaminedHit() : null;
         Long total = hasMore || after != null ? null : Long.valueOf(matchCount);
         if (total == null && countsTotal) {
             total = search.count();
         }
-        ExtensionReply.Value reply = ListQuerySchema.page(
+        ExtensionReply.Value reply = ListQuerySchema.pageReply(
                 request, records, search.isTimedOut() ? null : total, next == null ? null : cursor(next));
         if (request.flag(ROW_CURSORS)) {
             ArrayNode cursors = reply.json().withArray("/metadata/" + ExtensionCommandFields.ROW_CURSORS.name());
@@ -94,8 +94,8 @@ final class SearchResultPage {
     private boolean add(Found record, SearchHit hit) {
         hasMore = records.size() == limit || chars > CHARS_MAX;
         if (!hasMore && ++matchCount > offset) {
-            records.add(LogRecordQuery.json(record));
-            chars += LogRecordQuery.chars(record.entry());
+            records.add(LogRecordQuery.toJson(record));
+            chars += LogRecordQuery.estimateJsonChars(record.entry());
             hits.add(hit);
         }
         return !hasMore;

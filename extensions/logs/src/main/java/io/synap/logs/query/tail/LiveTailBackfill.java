@@ -60,7 +60,7 @@ final class LiveTailBackfill {
             if (LogProjectRooms.receivedMillis(event) < Math.floorDiv(format.pastFromNanos(), 1_000_000)) {
                 return false;
             }
-            for (LogRecordQuery.Found record : query.matching(event).reversed()) {
+            for (LogRecordQuery.Found record : query.matchingRecords(event).reversed()) {
                 if (record.index() >= processedFromIndex) {
                     continue;
                 }

@@ -57,7 +57,7 @@ public final class LiveTailService implements AutoCloseable {
     }
 
     /**
-     * Opens a tail, which reads nothing before {@link LiveTailSubscription#next}.
+     * Opens a tail, which reads nothing before {@link LiveTailSubscription#requestUpdates}.
      *
      * @param filters the arguments of {@link LogRecordQuery}
      * @param formatSupplier is called on the thread of the tails; its exception ends the tail
@@ -69,7 +69,7 @@ public final class LiveTailService implements AutoCloseable {
             LiveTailCursor start,
             Supplier<LiveTailSubscription.RecordFormat> formatSupplier,
             LiveTailSubscription.Listener listener) {
-        var _ = LogRecordQuery.filter(filters);
+        var _ = LogRecordQuery.compileRecordFilter(filters);
         if (!permits.tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS, "a server has at most " + TAILS_MAX + " live tails of logs");

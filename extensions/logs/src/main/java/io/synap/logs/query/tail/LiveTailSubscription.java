@@ -50,17 +50,17 @@ public final class LiveTailSubscription {
 
     /** Callbacks run on the shared tail thread and must not block. */
     public interface Listener {
-        /** Delivers a non-empty list, once per call of {@link LiveTailSubscription#next}. */
-        void updates(List<Update> updates);
+        /** Delivers a non-empty list, once per call of {@link LiveTailSubscription#requestUpdates}. */
+        void onUpdates(List<Update> updates);
 
         /** Signals that the tail has ended. No further callbacks follow. */
-        void ended(SynapException reason);
+        void onEnded(SynapException reason);
     }
 
     /** A client's record format. Confined to the thread of all tails. */
     public interface RecordFormat {
         /** The JSON of {@link LogRecordQuery}, and no records from before the start. */
-        RecordFormat RECORDS = record -> SnakeCaseJson.write(LogRecordQuery.json(record));
+        RecordFormat RECORDS = record -> SnakeCaseJson.write(LogRecordQuery.toJson(record));
 
         /** Serializes a record, or returns null to skip it. */
         byte @Nullable [] json(LogRecordQuery.Found record);
@@ -88,10 +88,10 @@ public final class LiveTailSubscription {
     private LiveTailBuffer buffer;
     private @Nullable Future<?> periodicCheck;
 
-    /** The size of the records that were serialized for the client since it last called {@link #next}. */
+    /** The size of the records that were serialized for the client since it last called {@link #requestUpdates}. */
     private long heldBytes;
 
-    /** Set when the client calls {@link #next}, and cleared when updates are delivered. */
+    /** Set when the client calls {@link #requestUpdates}, and cleared when updates are delivered. */
     private boolean hasDemand;
 
     private boolean closed;
@@ -114,11 +114,13 @@ public final class LiveTailSubscription {
 
     private LiveTailBuffer newBuffer() {
         return new LiveTailBuffer(
-                service.bufferedBytes, () -> schedule(this::deliverAvailable), reason -> schedule(() -> end(reason)));
+                service.bufferedBytes,
+                () -> schedule(this::deliverAvailable),
+                reason -> schedule(() -> endWithFailure(reason)));
     }
 
     /** Asks for the first updates, or for more when all earlier ones are sent. */
-    public void next() {
+    public void requestUpdates() {
         schedule(() -> {
             setHeldBytes(0);
             hasDemand = true;
@@ -140,11 +142,12 @@ public final class LiveTailSubscription {
         backfill = format.pastRecordsMax() == 0
                 ? null
                 : new LiveTailBackfill(service.store().rooms(project), query, format, position);
-        periodicCheck = service.schedulePeriodically(CHECK_INTERVAL, () -> run(this::check));
-        follow();
+        periodicCheck =
+                service.schedulePeriodically(CHECK_INTERVAL, () -> runOrEndOnFailure(this::checkProjectAndBuffer));
+        subscribeToRoom();
     }
 
-    private void follow() {
+    private void subscribeToRoom() {
         LogProjectStore store = service.store();
         store.client()
                 .rooms(Codec.bytes())
@@ -158,7 +161,8 @@ public final class LiveTailSubscription {
      * Checks that the project still exists, and frees batches buffered for a slow client. They are reread on its next
      * request.
      */
-    private void check() {
+    private void checkProjectAndBuffer() {
+        // The lookup throws if the project no longer exists, which ends the tail.
         var _ = service.store().rooms(project);
         if (!hasDemand && buffer.isFull()) {
             buffer.close();
@@ -169,7 +173,7 @@ public final class LiveTailSubscription {
     private void resubscribeIfNeeded() {
         if (hasDemand && buffer.isClosed() && service.bufferedBytes.get() < LiveTailBuffer.TOTAL_BYTES_MAX) {
             buffer = newBuffer();
-            follow();
+            subscribeToRoom();
         }
     }
 
@@ -193,9 +197,9 @@ public final class LiveTailSubscription {
         for (RoomItem<byte[]> item : buffer.items()) {
             // Events removed by retention (Gap) and events lost in a crash (NotRecovered) are both reported as a gap.
             if (item instanceof RoomItem.Gap<byte[]> gap) {
-                skipTo(new LiveTailCursor(position.epoch(), gap.to() + 1, 0), updates);
+                skipAndReportGap(new LiveTailCursor(position.epoch(), gap.to() + 1, 0), updates);
             } else if (item instanceof RoomItem.NotRecovered<byte[]> lost) {
-                skipTo(new LiveTailCursor(lost.epoch(), lost.offset(), 0), updates);
+                skipAndReportGap(new LiveTailCursor(lost.epoch(), lost.offset(), 0), updates);
             } else if (item instanceof RoomItem.Event<byte[]> next
                     && !addEventRecords(next.event(), updates, sliceEndNanos)) {
                 break;
@@ -207,14 +211,14 @@ public final class LiveTailSubscription {
         }
         if (!updates.isEmpty()) {
             hasDemand = false;
-            listener.updates(updates);
+            listener.onUpdates(updates);
         } else if (!buffer.items().isEmpty()) {
             // Yield to the other tails before continuing.
             schedule(this::deliverAvailable);
         }
     }
 
-    private void skipTo(LiveTailCursor next, List<Update> updates) {
+    private void skipAndReportGap(LiveTailCursor next, List<Update> updates) {
         position = next;
         updates.add(new Update(next, null));
     }
@@ -222,7 +226,7 @@ public final class LiveTailSubscription {
     /** Adds the records of an event from the position on; false if there was no capacity or no time for all of them. */
     private boolean addEventRecords(RoomEvent<byte[]> event, List<Update> updates, long sliceEndNanos) {
         int first = event.offset() == position.offset() ? position.index() : 0;
-        List<LogRecordQuery.Found> records = Objects.requireNonNull(query).matching(event).stream()
+        List<LogRecordQuery.Found> records = Objects.requireNonNull(query).matchingRecords(event).stream()
                 .filter(record -> record.index() >= first)
                 .toList();
         for (int i = 0; i < records.size(); i++) {
@@ -258,22 +262,22 @@ public final class LiveTailSubscription {
     }
 
     private void schedule(Runnable step) {
-        service.execute(() -> run(step));
+        service.execute(() -> runOrEndOnFailure(step));
     }
 
-    private void run(Runnable step) {
+    private void runOrEndOnFailure(Runnable step) {
         try {
             if (!closed) {
                 step.run();
             }
         } catch (RuntimeException e) {
-            end(e);
+            endWithFailure(e);
         }
     }
 
-    private void end(Throwable failure) {
+    private void endWithFailure(Throwable failure) {
         release();
-        listener.ended(
+        listener.onEnded(
                 switch (failure) {
                     case SynapException e -> e;
                     case SynapClientException e

@@ -25,7 +25,7 @@ class AnomalyDetectorTest {
     private static AnomalyDetector.Result result(SyntheticLog log, AnomalyDetector.Options options) {
         AnomalyDetector anomalies = new AnomalyDetector(SyntheticLog.UNKNOWN, options);
         log.records.forEach(anomalies::add);
-        return anomalies.result(share -> true);
+        return anomalies.analyze(share -> true);
     }
 
     private List<AnomalyFinding> findings() {
@@ -44,7 +44,7 @@ class AnomalyDetectorTest {
                 10);
         AnomalyDetector anomalies = new AnomalyDetector(SyntheticLog.UNKNOWN, range);
         log.records.stream().filter(each -> each.timeMillis() < START + to).forEach(anomalies::add);
-        return anomalies.result(share -> true).findings();
+        return anomalies.analyze(share -> true).findings();
     }
 
     private AnomalyFinding theOnly(Kind kind, long millis) {
@@ -413,8 +413,8 @@ class AnomalyDetectorTest {
                 .filter(each -> each.source().equals("other"))
                 .forEach(anomalies::add);
 
-        assertThat(anomalies.result(share -> true).kinds()).containsKey("frequency");
-        AnomalyDetector.Result partial = anomalies.resultOfPartialScan(share -> true);
+        assertThat(anomalies.analyze(share -> true).kinds()).containsKey("frequency");
+        AnomalyDetector.Result partial = anomalies.analyzePartialScan(share -> true);
         assertThat(partial.findings()).isEmpty();
         assertThat(partial.limitsReached()).anyMatch(each -> each.contains("read only in part"));
     }
@@ -427,7 +427,7 @@ class AnomalyDetectorTest {
         log.flood(anomalies::add);
         long bytes = SyntheticLog.usedBytes() - before;
         long start = System.nanoTime();
-        AnomalyDetector.Result result = anomalies.result(share -> true);
+        AnomalyDetector.Result result = anomalies.analyze(share -> true);
 
         System.out.printf(
                 "anomalies of %d records: %d MB, %d findings in %d ms, %s%n",

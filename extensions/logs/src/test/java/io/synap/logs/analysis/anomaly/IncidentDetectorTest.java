@@ -196,7 +196,7 @@ class IncidentDetectorTest {
             detector.add(log.make(
                     i * 1000L, "failed to write: <*>", i < 240 ? "Permission denied" : "No space left on device", i));
         }
-        assertThat(detector.result(_ -> true).findings())
+        assertThat(detector.analyze(_ -> true).findings())
                 .extracting(each -> change(each).evidence())
                 .singleElement()
                 .asString()
@@ -353,7 +353,7 @@ class IncidentDetectorTest {
                     i / 10, "<*>", logs.request("/route" + logs.random.nextInt(200), fails ? 503 : 200, 10), i));
         }
         assertThat(SyntheticLog.usedBytes() - before).isLessThan(30 << 20);
-        assertThat(detector.result(_ -> true).findings())
+        assertThat(detector.analyze(_ -> true).findings())
                 .extracting(each -> each.kind().text() + " " + each.source())
                 .containsExactly("status web3");
     }

@@ -26,8 +26,8 @@ class RecentAnomalyDetectorTest {
         log.records.stream()
                 .filter(each -> each.timeMillis() < START + now)
                 .collect(Collectors.groupingBy(Found::patternId))
-                .forEach((id, records) -> recent.add(activity(id, records)));
-        return recent.findings().stream()
+                .forEach((id, records) -> recent.addPatternActivity(activity(id, records)));
+        return recent.detectAnomalies().stream()
                 .map(each -> each.kind().text() + " " + each.patternId())
                 .toList();
     }

@@ -87,6 +87,6 @@ final class ServiceLogs {
                         "shop", id, i, now, id, pattern.id(), new LogRecord(entry, pattern.id(), pattern.template())));
             }
         });
-        return detector.result(_ -> true).findings();
+        return detector.analyze(_ -> true).findings();
     }
 }

@@ -21,7 +21,7 @@ class CorrelationDetectorTest {
     private static List<CorrelationFinding> pairs(SyntheticLog log, CorrelationDetector.Options options) {
         CorrelationDetector correlations = new CorrelationDetector(SyntheticLog.UNKNOWN, options);
         log.records.forEach(correlations::add);
-        return correlations.result(share -> true).correlations();
+        return correlations.detectCorrelations(share -> true).correlations();
     }
 
     private CorrelationFinding theOnly() {
@@ -186,7 +186,7 @@ class CorrelationDetectorTest {
         log.flood(correlations::add);
         long bytes = SyntheticLog.usedBytes() - before;
         long start = System.nanoTime();
-        CorrelationDetector.Result result = correlations.result(share -> true);
+        CorrelationDetector.Result result = correlations.detectCorrelations(share -> true);
 
         System.out.printf(
                 "correlations of %d records: %d MB, %d pairs in %d ms, %s%n",

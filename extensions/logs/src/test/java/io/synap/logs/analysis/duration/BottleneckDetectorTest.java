@@ -28,7 +28,7 @@ class BottleneckDetectorTest {
     }
 
     private static Map<String, Double> extractDurations(String message, Map<String, String> fields) {
-        Map<String, Double> found = new DurationExtractor().of(entry(message, 0, fields));
+        Map<String, Double> found = new DurationExtractor().extractMillisByName(entry(message, 0, fields));
         found.replaceAll((_, millis) -> BottleneckDetector.rounded(millis));
         return found;
     }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class LoggedExceptionTest {
     private static String read(String body, Map<String, String> fields) {
-        LoggedException found = LoggedException.of(new ParsedLogEntry(
+        LoggedException found = LoggedException.extractOrNull(new ParsedLogEntry(
                 body,
                 body.lines().findFirst().orElse(""),
                 0,

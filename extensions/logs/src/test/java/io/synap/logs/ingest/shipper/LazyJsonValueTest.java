@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class LazyJsonValueTest {
     private static LazyJsonValue of(byte[] bytes) {
-        return LazyJsonValue.first(bytes, 0, bytes.length);
+        return LazyJsonValue.parseFirstValue(bytes, 0, bytes.length);
     }
 
     private static LazyJsonValue of(String json) {
@@ -64,9 +64,9 @@ class LazyJsonValueTest {
 
     @Test
     void parses64BitIntegersWithoutLosingPrecision() {
-        assertThat(of("1767225600123456789").integer()).isEqualTo(1767225600123456789L);
-        assertThat(of("\"-9223372036854775808\"").integer()).isEqualTo(Long.MIN_VALUE);
-        assertThat(of("1.5e3").integer()).isEqualTo(1500);
+        assertThat(of("1767225600123456789").longValue()).isEqualTo(1767225600123456789L);
+        assertThat(of("\"-9223372036854775808\"").longValue()).isEqualTo(Long.MIN_VALUE);
+        assertThat(of("1.5e3").longValue()).isEqualTo(1500);
     }
 
     @Test

@@ -24,7 +24,7 @@ class LogFileCursorTest {
         LogFileCursor stored = SnakeCaseJson.read(SnakeCaseJson.write(cursor), LogFileCursor.class);
         ByteBuffer chunk = bytes(file.substring((int) stored.chunkStart()));
         assertThat(stored.matchesTail(chunk, stored.chunkStart())).isTrue();
-        return stored.read(chunk, stored.chunkStart(), false, (text, _) -> lines.add(text));
+        return stored.consumeLines(chunk, stored.chunkStart(), false, (text, _) -> lines.add(text));
     }
 
     @Test
@@ -51,7 +51,7 @@ class LogFileCursorTest {
     void cursorStartingAtEndOfFileUsesTheCsvHeader() {
         String file = "level;msg\n" + ROW.repeat(200);
 
-        var _ = read(LogFileCursor.atEnd(bytes(file), bytes(file.substring(1000)), 1000), file + ROW);
+        var _ = read(LogFileCursor.afterLastCompleteLine(bytes(file), bytes(file.substring(1000)), 1000), file + ROW);
 
         assertThat(lines).containsExactly(ENTRY);
     }

@@ -202,7 +202,7 @@ class LogFileTailerTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void rotationLosesNoLinesEvenIfEveryFileStartsWithTheSameLongHeader(boolean byCopy) throws IOException {
-        String title = "=".repeat(LogFileCursor.CHECKED_BYTES);
+        String title = "=".repeat(LogFileCursor.CHECKSUM_WINDOW_BYTES);
         append("app.log", title + "\nthe longest\n");
         follow();
         stop();

@@ -62,7 +62,7 @@ class LogPatternRegistryTest {
             } else if (dice < 12) {
                 editAtRandom(fixture, ids.subList(Math.max(0, i - 300), i + 1));
             }
-            assertThat(fixture.registry.bytes()).isLessThanOrEqualTo(250_000);
+            assertThat(fixture.registry.estimateHeapBytes()).isLessThanOrEqualTo(250_000);
         }
         StoredPatternReader stored = fixture.commit();
         long counted = stored.summaries().mapToLong(PatternSummary::count).sum();
@@ -113,8 +113,8 @@ class LogPatternRegistryTest {
                     assertThat(fixture.add(message)).as(message).isEqualTo(id));
         }
         StoredPatternReader stored = fixture.commit();
-        ids.forEach(
-                (message, id) -> assertThat(stored.ids(fixture.add(message))).contains(id));
+        ids.forEach((message, id) ->
+                assertThat(stored.currentAndFormerIds(fixture.add(message))).contains(id));
     }
 
     @Test
@@ -155,7 +155,7 @@ class LogPatternRegistryTest {
 
         JsonNode pattern = fixture.details(bob);
         assertThat(fixture.stored).containsOnlyKeys(ann);
-        assertThat(fixture.commit().ids(cid)).containsExactlyInAnyOrder(ann, bob, cid);
+        assertThat(fixture.commit().currentAndFormerIds(cid)).containsExactlyInAnyOrder(ann, bob, cid);
         assertThat(pattern.path("template").asText()).isEqualTo("guest <*> paid <*>");
         assertThat(pattern.path("first_seen_ms").asLong()).isEqualTo(NOW - 5);
         assertThat(pattern.path("last_seen_ms").asLong()).isEqualTo(NOW + 5);
@@ -216,7 +216,7 @@ class LogPatternRegistryTest {
         fixture.edit(PatternEdit.update(fixture.add("the disk is on fire"), "fire", null));
         for (int i = 0; i < 2_000; i++) {
             fixture.add(word(random) + " " + word(random));
-            assertThat(fixture.registry.bytes()).isLessThanOrEqualTo(200_000);
+            assertThat(fixture.registry.estimateHeapBytes()).isLessThanOrEqualTo(200_000);
         }
         assertThat(fixture.registry.takeChanges().evicted()).isGreaterThan(1_500);
         fixture.add("backup 3 is done");
@@ -244,7 +244,7 @@ class LogPatternRegistryTest {
         }
         long heap = heapBytes() - before;
         // The estimate is for compact object headers, which the server has and tests may not.
-        assertThat(heap).isCloseTo(registry.bytes(), withinPercentage(30));
+        assertThat(heap).isCloseTo(registry.estimateHeapBytes(), withinPercentage(30));
     }
 
     private static long heapBytes() {

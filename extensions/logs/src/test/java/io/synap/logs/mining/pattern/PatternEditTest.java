@@ -52,7 +52,7 @@ class PatternEditTest {
         assertThat(merged.path("id").asText()).isEqualTo(stopped);
         assertThat(merged.at("/timeline/0/count").asInt()).isEqualTo(4);
         assertThat(merged.path("parts")).hasSize(3);
-        assertThat(fixture.commit().ids(started)).containsExactlyInAnyOrder(started, stopped, killed);
+        assertThat(fixture.commit().currentAndFormerIds(started)).containsExactlyInAnyOrder(started, stopped, killed);
         assertRefused(PatternEdit.split(stopped, 1), "is merged");
         assertRefused(PatternEdit.merge(List.of(stopped, stopped, "p0000000000000000")), "no pattern has the id");
 
@@ -86,7 +86,7 @@ class PatternEditTest {
         assertThat(fixture.counts())
                 .isEqualTo(Map.of("page <*> gave <*>", 1L, "page <*> gave 200", 1L, "page <*> gave 500", 1L));
 
-        fixture.registry.reset();
+        fixture.registry.resetForRemining();
         fixture.restart();
         messages.forEach(fixture::add);
         assertThat(fixture.counts())
@@ -123,7 +123,7 @@ class PatternEditTest {
     void patternIdStaysValidWhenLogsAreReprocessedWithoutTheMessageThatCreatedIt() {
         String id = fixture.add("user zoe has left");
         NAMES.forEach(name -> fixture.add("user " + name + " has left"));
-        fixture.registry.reset();
+        fixture.registry.resetForRemining();
         NAMES.forEach(name -> fixture.registry.add(id, ParsedLogEntry.unparsed("user " + name + " has left"), NOW));
 
         assertThat(fixture.details(id).path("count").asInt()).isEqualTo(16);
@@ -144,7 +144,7 @@ class PatternEditTest {
         fixture.edit(PatternEdit.update(last, null, false));
         fixture.edit(PatternEdit.update(further, "name", null));
 
-        fixture.registry.reset();
+        fixture.registry.resetForRemining();
         assertThat(fixture.counts()).hasSize(PatternEditor.EDITED_MAX).containsEntry("one more", 0L);
     }
 }

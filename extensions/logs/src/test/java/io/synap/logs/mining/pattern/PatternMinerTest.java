@@ -237,7 +237,7 @@ class PatternMinerTest {
             assertThat(add("this is a frequent message")).isSameAs(frequent);
         }
         assertThat(miner.patterns()).hasSizeBetween(1_000, 4_000).doesNotContain(rare);
-        assertThat(miner.evicted())
+        assertThat(miner.evictedCount())
                 .isEqualTo(ended.size())
                 .isEqualTo(20_002 - miner.patterns().size());
         assertThat(add("this happens once").id()).isEqualTo(rare.id());

@@ -46,7 +46,7 @@ final class PatternRegistryFixture {
     }
 
     void edit(PatternEdit edit) {
-        registry.edit(edit.toJson());
+        registry.applyUserEdit(edit.toJson());
     }
 
     StoredPatternReader commit() {

@@ -90,7 +90,7 @@ class Version0PatternsTest {
         String message = "\"GET /cart HTTP/1.1\" 502 7";
         String stored = project.add(message);
 
-        project.registry.reset();
+        project.registry.resetForRemining();
         project.registry.add(stored, ParsedLogEntry.unparsed(message), 1);
 
         assertThat(project.details(stored).path("template").asText()).isEqualTo("\"GET /cart\" 5xx <*>");

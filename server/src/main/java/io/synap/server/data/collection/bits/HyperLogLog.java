@@ -53,7 +53,7 @@ final class HyperLogLog {
     private final long bufferAddress = buffer.address();
 
     /** The decoded registers while the encoding is sparse. */
-    private final byte[] unpacked = new byte[REGISTERS];
+    private final byte[] sparseRegisters = new byte[REGISTERS];
 
     private int length;
 
@@ -84,9 +84,9 @@ final class HyperLogLog {
      *
      * @throws SynapException WRONG_TYPE if the entry has no valid header
      */
-    long cachedCount(long entry) {
-        length = KeyValueEntry.valueLength(entry);
-        KeyValueEntry.copyValue(entry, 0, Math.min(length, HEADER_BYTES), bufferAddress);
+    long loadHeaderAndGetCachedCount(long entryAddress) {
+        length = KeyValueEntry.valueLength(entryAddress);
+        KeyValueEntry.copyValue(entryAddress, 0, Math.min(length, HEADER_BYTES), bufferAddress);
         if (length < HEADER_BYTES
                 || RawMemory.getInt(bufferAddress) != MAGIC
                 || byteAt(ENCODING_OFFSET) > 1
@@ -101,31 +101,31 @@ final class HyperLogLog {
      *
      * @throws SynapException WRONG_TYPE if the string is not a HyperLogLog, or is corrupt
      */
-    void load(long entry) {
-        if (entry == 0) {
+    void load(long entryAddress) {
+        if (entryAddress == 0) {
             // Write the magic, followed by the encoding byte 1 (sparse).
             RawMemory.putLong(bufferAddress, MAGIC | 1L << 32);
             RawMemory.putLong(bufferAddress + CACHED_COUNT_OFFSET, 0);
             length = putRun(HEADER_BYTES, 0, REGISTERS);
         } else {
-            var _ = cachedCount(entry);
+            var _ = loadHeaderAndGetCachedCount(entryAddress);
             ensureIntact(length <= BYTES_MAX);
-            KeyValueEntry.copyValue(entry, 0, length, bufferAddress);
+            KeyValueEntry.copyValue(entryAddress, 0, length, bufferAddress);
         }
         if (!isDense()) {
-            unpack();
+            decodeSparseRegisters();
         }
     }
 
-    private void unpack() {
-        Arrays.fill(unpacked, (byte) 0);
+    private void decodeSparseRegisters() {
+        Arrays.fill(sparseRegisters, (byte) 0);
         int index = 0;
         int offset = HEADER_BYTES;
         for (; offset < length; offset += runBytes(offset)) {
             int end = index + runLength(offset);
             ensureIntact(end <= REGISTERS);
             if (runValue(offset) != 0) {
-                Arrays.fill(unpacked, index, end, (byte) runValue(offset));
+                Arrays.fill(sparseRegisters, index, end, (byte) runValue(offset));
             }
             index = end;
         }
@@ -156,7 +156,7 @@ final class HyperLogLog {
     void mergeInto(byte[] maxima) {
         boolean isDense = isDense();
         for (int i = 0; i < REGISTERS; i++) {
-            maxima[i] = (byte) Math.max(maxima[i], isDense ? denseValue(i) : unpacked[i]);
+            maxima[i] = (byte) Math.max(maxima[i], isDense ? denseValue(i) : sparseRegisters[i]);
         }
     }
 
@@ -168,23 +168,23 @@ final class HyperLogLog {
     }
 
     /** Raises a register to a value, and returns whether it was lower. */
-    boolean raise(int index, int value) {
-        if (value <= (isDense() ? denseValue(index) : unpacked[index])) {
+    boolean raiseRegister(int index, int value) {
+        if (value <= (isDense() ? denseValue(index) : sparseRegisters[index])) {
             return false;
         }
-        if (isDense() || value > SPARSE_VALUE_MAX || !putSparse(index, value)) {
-            makeDense();
+        if (isDense() || value > SPARSE_VALUE_MAX || !tryPutSparse(index, value)) {
+            convertToDense();
             putDense(index, value);
         }
         return true;
     }
 
-    void makeDense() {
+    void convertToDense() {
         if (!isDense()) {
             RawMemory.putByte(bufferAddress + ENCODING_OFFSET, (byte) 0);
             length = DENSE_BYTES;
             for (int i = 0; i < REGISTERS; i++) {
-                putDense(i, unpacked[i]);
+                putDense(i, sparseRegisters[i]);
             }
         }
     }
@@ -197,11 +197,11 @@ final class HyperLogLog {
     }
 
     /** Splits the run of a register into up to three. Returns false if the string would become too long for this format. */
-    private boolean putSparse(int index, int value) {
-        boolean isAfterRecent =
+    private boolean tryPutSparse(int index, int value) {
+        boolean canResumeAtHint =
                 searchHintRegister < REGISTERS && index >= searchHintRegister + runLength(searchHintOffset);
-        int offset = isAfterRecent ? searchHintOffset : HEADER_BYTES;
-        int runStartRegister = isAfterRecent ? searchHintRegister : 0;
+        int offset = canResumeAtHint ? searchHintOffset : HEADER_BYTES;
+        int runStartRegister = canResumeAtHint ? searchHintRegister : 0;
         searchHintOffset = offset;
         searchHintRegister = runStartRegister;
         while (runStartRegister + runLength(offset) <= index) {
@@ -221,7 +221,7 @@ final class HyperLogLog {
         shiftTail(end, growth);
         // Write three runs: the registers before the changed one, the changed register, and those after it.
         var _ = putRun(putRun(putRun(offset, oldValue, before), value, 1), oldValue, after);
-        unpacked[index] = (byte) value;
+        sparseRegisters[index] = (byte) value;
         mergeRuns(searchHintOffset);
         return true;
     }

@@ -21,7 +21,7 @@ final class RespBitFieldCommands {
     /** An integer of 64 bits can touch nine bytes. */
     private static final int WINDOW_BYTES = 9;
 
-    private enum Verb {
+    private enum Subcommand {
         GET,
         SET,
         INCRBY
@@ -37,7 +37,7 @@ final class RespBitFieldCommands {
     private final NativeBuffer window = new NativeBuffer(WINDOW_BYTES);
 
     // The current subcommand.
-    private Verb verb = Verb.GET;
+    private Subcommand subcommand = Subcommand.GET;
     private Overflow overflow = Overflow.WRAP;
     private boolean isSigned;
     private int bitWidth;
@@ -45,50 +45,53 @@ final class RespBitFieldCommands {
     private long operand;
 
     /** The keyspace event of the next write. Only a command's first write has one. */
-    private KeyspaceEventType event = KeyspaceEventType.SETBIT;
+    private KeyspaceEventType nextWriteEvent = KeyspaceEventType.SETBIT;
 
     /** GETBIT. Runs in a shard transaction. */
     void getBit(RespCommandContext request) {
-        parseBitOffset(request);
-        request.reply().integer(readField(StringValueAccessor.read(request, 1)));
+        parseSingleBitField(request);
+        request.reply().integer(loadWindowAndReadField(StringValueAccessor.read(request, 1)));
     }
 
     /** SETBIT. Runs in a shard transaction. */
     void setBit(RespCommandContext request) {
-        parseBitOffset(request);
+        parseSingleBitField(request);
         long bit = request.integerOr(3, -1);
         if (bit != 0 && bit != 1) {
             throw CollectionArgumentParser.error("bit is not an integer or out of range");
         }
-        event = KeyspaceEventType.SETBIT;
-        long entry = StringValueAccessor.find(request, 1);
-        long oldValue = readField(entry);
-        if (oldValue != bit || bitOffset / 8 >= StringValueAccessor.length(entry)) {
+        nextWriteEvent = KeyspaceEventType.SETBIT;
+        long entryAddress = StringValueAccessor.find(request, 1);
+        long oldValue = loadWindowAndReadField(entryAddress);
+        if (oldValue != bit || bitOffset / 8 >= StringValueAccessor.length(entryAddress)) {
             writeField(request, bit);
         }
         request.reply().integer(oldValue);
     }
 
-    private void parseBitOffset(RespCommandContext request) {
+    private void parseSingleBitField(RespCommandContext request) {
         isSigned = false;
         bitWidth = 1;
         bitOffset = checkedOffset(request.integerOr(2, -1), 1);
     }
 
-    private static long checkedOffset(long number, int unit) {
-        if (number < 0 || number >= OFFSET_LIMIT || number * unit >= OFFSET_LIMIT) {
+    private static long checkedOffset(long number, int bitsPerUnit) {
+        if (number < 0 || number >= OFFSET_LIMIT || number * bitsPerUnit >= OFFSET_LIMIT) {
             throw CollectionArgumentParser.error("bit offset is not an integer or out of range");
         }
-        return number * unit;
+        return number * bitsPerUnit;
     }
 
     void bitField(RespCommandContext request, boolean isReadOnly) {
         // The subcommands are parsed twice: first to validate them all, and then to execute them.
         int count = 0;
         long lastWrittenBit = -1;
-        for (int at = parseNextSubcommand(request, 2); at > 0; at = parseNextSubcommand(request, at)) {
+        for (int argumentIndex = parseNextSubcommand(request, 2);
+                argumentIndex > 0;
+                argumentIndex = parseNextSubcommand(request, argumentIndex)) {
             count++;
-            lastWrittenBit = verb == Verb.GET ? lastWrittenBit : Math.max(lastWrittenBit, bitOffset + bitWidth - 1);
+            lastWrittenBit =
+                    subcommand == Subcommand.GET ? lastWrittenBit : Math.max(lastWrittenBit, bitOffset + bitWidth - 1);
         }
         boolean writes = lastWrittenBit >= 0;
         if (writes && isReadOnly) {
@@ -97,24 +100,26 @@ final class RespBitFieldCommands {
         if (writes) {
             long logBytes = (count + 1L) * (EncodedOperation.PREFIX_BYTES_MAX + request.length(1));
             request.access().transactionLimit().check(logBytes, "the writes, each with the key,");
-            if (!request.hasLogSpace(logBytes)) {
+            if (!request.ensureLogSpaceOrPostpone(logBytes)) {
                 return;
             }
         }
-        event = KeyspaceEventType.SETBIT;
+        nextWriteEvent = KeyspaceEventType.SETBIT;
         overflow = Overflow.WRAP;
-        request.access().begin(request.shardsOf(1, 1));
+        request.access().begin(request.shardMaskOf(1, 1));
         try {
-            long entry = writes ? StringValueAccessor.find(request, 1) : StringValueAccessor.read(request, 1);
+            long entryAddress = writes ? StringValueAccessor.find(request, 1) : StringValueAccessor.read(request, 1);
             // Grow the string to its final length first. Only growth can be refused, so the command cannot fail
             // halfway.
-            if (writes && lastWrittenBit / 8 >= StringValueAccessor.length(entry)) {
+            if (writes && lastWrittenBit / 8 >= StringValueAccessor.length(entryAddress)) {
                 RawMemory.putByte(window.address(), (byte) 0);
                 writeWindow(request, lastWrittenBit / 8, 1);
             }
             request.reply().array(count);
-            for (int at = parseNextSubcommand(request, 2); at > 0; at = parseNextSubcommand(request, at)) {
-                execute(request, writes ? StringValueAccessor.find(request, 1) : entry);
+            for (int argumentIndex = parseNextSubcommand(request, 2);
+                    argumentIndex > 0;
+                    argumentIndex = parseNextSubcommand(request, argumentIndex)) {
+                executeSubcommand(request, writes ? StringValueAccessor.find(request, 1) : entryAddress);
             }
         } finally {
             request.access().commit();
@@ -126,22 +131,24 @@ final class RespBitFieldCommands {
      * further subcommand.
      */
     private int parseNextSubcommand(RespCommandContext request, int from) {
-        int at = from;
-        for (; at + 1 < request.count() && request.is(at, "OVERFLOW"); at += 2) {
-            overflow = parseOverflow(request, at + 1);
+        int argumentIndex = from;
+        for (; argumentIndex + 1 < request.count() && request.is(argumentIndex, "OVERFLOW"); argumentIndex += 2) {
+            overflow = parseOverflow(request, argumentIndex + 1);
         }
-        if (at == request.count()) {
+        if (argumentIndex == request.count()) {
             return 0;
         }
-        verb = request.is(at, "GET")
-                ? Verb.GET
-                : CollectionArgumentParser.isFirstOf(request, at, "SET", "INCRBY") ? Verb.SET : Verb.INCRBY;
-        int end = at + (verb == Verb.GET ? 3 : 4);
+        subcommand = request.is(argumentIndex, "GET")
+                ? Subcommand.GET
+                : CollectionArgumentParser.isFirstOf(request, argumentIndex, "SET", "INCRBY")
+                        ? Subcommand.SET
+                        : Subcommand.INCRBY;
+        int end = argumentIndex + (subcommand == Subcommand.GET ? 3 : 4);
         if (end > request.count()) {
             throw CollectionArgumentParser.syntaxError();
         }
-        isSigned = integerAfterPrefix(request, at + 1, 'i') >= 0;
-        long width = integerAfterPrefix(request, at + 1, isSigned ? 'i' : 'u');
+        isSigned = integerAfterPrefix(request, argumentIndex + 1, 'i') >= 0;
+        long width = integerAfterPrefix(request, argumentIndex + 1, isSigned ? 'i' : 'u');
         if (width < 1 || width > (isSigned ? 64 : 63)) {
             throw CollectionArgumentParser.error(
                     "Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but"
@@ -149,9 +156,11 @@ final class RespBitFieldCommands {
         }
         bitWidth = (int) width;
         // An offset of the form #N counts in multiples of the field width.
-        long index = integerAfterPrefix(request, at + 2, '#');
-        bitOffset = index >= 0 ? checkedOffset(index, bitWidth) : checkedOffset(request.integerOr(at + 2, -1), 1);
-        operand = verb == Verb.GET ? 0 : request.integer(at + 3);
+        long index = integerAfterPrefix(request, argumentIndex + 2, '#');
+        bitOffset = index >= 0
+                ? checkedOffset(index, bitWidth)
+                : checkedOffset(request.integerOr(argumentIndex + 2, -1), 1);
+        operand = subcommand == Subcommand.GET ? 0 : request.integer(argumentIndex + 3);
         return end;
     }
 
@@ -173,16 +182,16 @@ final class RespBitFieldCommands {
         return matches ? RespText.toLong(address + 1, length - 1) : -1;
     }
 
-    private void execute(RespCommandContext request, long entry) {
-        long oldValue = readField(entry);
-        if (verb == Verb.GET) {
+    private void executeSubcommand(RespCommandContext request, long entryAddress) {
+        long oldValue = loadWindowAndReadField(entryAddress);
+        if (subcommand == Subcommand.GET) {
             request.reply().integer(oldValue);
             return;
         }
         // The largest value of the field has all bits set, except the sign bit.
         long max = -1L >>> (64 - bitWidth) >>> (isSigned ? 1 : 0);
         long min = isSigned ? ~max : 0;
-        long base = verb == Verb.SET ? 0 : oldValue;
+        long base = subcommand == Subcommand.SET ? 0 : oldValue;
         long newValue = base + operand;
         boolean overflowsLong = ((base ^ newValue) & (operand ^ newValue)) < 0;
         if (overflowsLong || newValue < min || newValue > max) {
@@ -191,13 +200,13 @@ final class RespBitFieldCommands {
                 return;
             }
             // For SET of an unsigned field, Redis reads a negative value as a large one.
-            boolean isAbove = operand > 0 || (verb == Verb.SET && !isSigned);
+            boolean isAbove = operand > 0 || (subcommand == Subcommand.SET && !isSigned);
             newValue = overflow == Overflow.WRAP ? truncateToWidth(newValue) : isAbove ? max : min;
         }
         if (newValue != oldValue) {
             writeField(request, newValue);
         }
-        request.reply().integer(verb == Verb.SET ? oldValue : newValue);
+        request.reply().integer(subcommand == Subcommand.SET ? oldValue : newValue);
     }
 
     private long truncateToWidth(long value) {
@@ -209,13 +218,13 @@ final class RespBitFieldCommands {
     }
 
     /** Fills the window, with zeros beyond the end of the string, and returns the field. */
-    private long readField(long entry) {
+    private long loadWindowAndReadField(long entryAddress) {
         long windowAddress = window.address();
         RawMemory.putLong(windowAddress, 0);
         RawMemory.putByte(windowAddress + 8, (byte) 0);
-        long availableBytes = Math.min(windowBytes(), StringValueAccessor.length(entry) - bitOffset / 8);
+        long availableBytes = Math.min(windowBytes(), StringValueAccessor.length(entryAddress) - bitOffset / 8);
         if (availableBytes > 0) {
-            KeyValueEntry.copyValue(entry, (int) (bitOffset / 8), (int) availableBytes, windowAddress);
+            KeyValueEntry.copyValue(entryAddress, (int) (bitOffset / 8), (int) availableBytes, windowAddress);
         }
         int skipped = (int) (bitOffset % 8);
         // Read the window as big-endian, and shift the field's first bit to the top. The ninth byte supplies the lowest
@@ -237,8 +246,8 @@ final class RespBitFieldCommands {
         writeWindow(request, bitOffset / 8, windowBytes());
     }
 
-    private void writeWindow(RespCommandContext request, long at, int length) {
-        StringValueAccessor.patch(request, 1, event, at, window.address(), length);
-        event = KeyspaceEventType.NONE;
+    private void writeWindow(RespCommandContext request, long byteOffset, int length) {
+        StringValueAccessor.patch(request, 1, nextWriteEvent, byteOffset, window.address(), length);
+        nextWriteEvent = KeyspaceEventType.NONE;
     }
 }

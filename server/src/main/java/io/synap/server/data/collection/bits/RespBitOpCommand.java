@@ -70,7 +70,7 @@ final class RespBitOpCommand implements ResumableCommand {
         RespBitmapFamily.checkKeyCount(request.count() - FIRST_SOURCE);
         if (CollectionAccessor.hasLogSpace(request)) {
             isRunning = true;
-            request.run(this);
+            request.runResumable(this);
         }
     }
 
@@ -80,7 +80,7 @@ final class RespBitOpCommand implements ResumableCommand {
             combineNextChunk();
             return false;
         }
-        request.access().begin(request.shardsOf(DESTINATION, request.count() - 1));
+        request.access().begin(request.shardMaskOf(DESTINATION, request.count() - 1));
         try {
             boolean isFirstStep = versions.length == 0;
             long[] entries = new long[request.count() - FIRST_SOURCE];
@@ -124,7 +124,7 @@ final class RespBitOpCommand implements ResumableCommand {
         }
         resultLength = lengths.getMax();
 
-        long target = result.ensure(resultLength + (long) Long.BYTES, 0);
+        long target = result.ensureCapacity(resultLength + (long) Long.BYTES, 0);
         RawMemory.fill(target, resultLength, (byte) 0);
         // AND starts from all ones, up to the length of the shortest source. NOT is computed as XOR with all ones.
         RawMemory.fill(target, operator == Operator.AND || operator == Operator.NOT ? lengths.getMin() : 0, (byte) -1);
@@ -177,7 +177,7 @@ final class RespBitOpCommand implements ResumableCommand {
     public void close() {
         remainingSources.forEach(LargeValueHandle::close);
         remainingSources.clear();
-        result.shrinkTo(RespBitScanCommand.STEP_BYTES);
+        result.releaseIfLargerThan(RespBitScanCommand.STEP_BYTES);
         versions = new long[0];
         sourceOffset = 0;
         isRunning = false;

@@ -37,7 +37,7 @@ final class RespBitScanCommand implements ResumableCommand {
     }
 
     static void count(RespCommandContext request, long bufferAddress) {
-        request.run(new RespBitScanCommand(COUNT, bufferAddress));
+        request.runResumable(new RespBitScanCommand(COUNT, bufferAddress));
     }
 
     static void position(RespCommandContext request, long bufferAddress) {
@@ -45,7 +45,7 @@ final class RespBitScanCommand implements ResumableCommand {
         if (bit != 0 && bit != 1) {
             throw CollectionArgumentParser.error("The bit argument must be 1 or 0.");
         }
-        request.run(new RespBitScanCommand((int) bit, bufferAddress));
+        request.runResumable(new RespBitScanCommand((int) bit, bufferAddress));
     }
 
     @Override
@@ -63,7 +63,7 @@ final class RespBitScanCommand implements ResumableCommand {
     }
 
     private void start(RespCommandContext request) {
-        request.access().begin(request.shardsOf(1, 1));
+        request.access().begin(request.shardMaskOf(1, 1));
         try {
             long entry = StringValueAccessor.read(request, 1);
             // A count starts at 0. A search starts at -1 (not found), except that a missing key has a 0 bit at position

@@ -25,7 +25,7 @@ final class RespHyperLogLogCommands {
         int changes = 0;
         for (int i = 2; i < request.count(); i++) {
             long hash = HyperLogLogEstimator.hash(request.address(i), request.length(i));
-            if (sketch.raise(HyperLogLogEstimator.registerIndex(hash), HyperLogLogEstimator.rank(hash))) {
+            if (sketch.raiseRegister(HyperLogLogEstimator.registerIndex(hash), HyperLogLogEstimator.rank(hash))) {
                 // The modulo only keeps the index in bounds: with more changes, the array is not used.
                 changedRegisters[changes++ % PATCHES_MAX] = HyperLogLogEstimator.registerIndex(hash);
             }
@@ -62,7 +62,7 @@ final class RespHyperLogLogCommands {
         lockKeys(request);
         try {
             long entry = request.count() == 2 ? StringValueAccessor.find(request, 1) : 0;
-            long count = entry == 0 ? -1 : sketch.cachedCount(entry);
+            long count = entry == 0 ? -1 : sketch.loadHeaderAndGetCachedCount(entry);
             if (count < 0) {
                 var _ = mergeRegisters(request);
                 count = HyperLogLogEstimator.estimate(maxima);
@@ -79,10 +79,10 @@ final class RespHyperLogLogCommands {
             boolean isAnyDense = mergeRegisters(request);
             sketch.load(StringValueAccessor.find(request, 1));
             if (isAnyDense) {
-                sketch.makeDense();
+                sketch.convertToDense();
             }
             for (int i = 0; i < maxima.length; i++) {
-                var _ = sketch.raise(i, maxima[i]);
+                var _ = sketch.raiseRegister(i, maxima[i]);
             }
             store(request);
             request.reply().ok();
@@ -93,7 +93,7 @@ final class RespHyperLogLogCommands {
 
     private static void lockKeys(RespCommandContext request) {
         RespBitmapFamily.checkKeyCount(request.count() - 1);
-        request.access().begin(request.shardsOf(1, request.count() - 1));
+        request.access().begin(request.shardMaskOf(1, request.count() - 1));
     }
 
     /** Calculates the maxima of the registers of all keys. Returns whether one of the keys is dense. */

@@ -46,7 +46,7 @@ final class RespLcsCommand {
     }
 
     private void read(RespCommandContext request) {
-        request.access().begin(request.shardsOf(1, 2));
+        request.access().begin(request.shardMaskOf(1, 2));
         try {
             long first = find(request, 1);
             long second = find(request, 2);

@@ -22,7 +22,8 @@ final class StringValueAccessor {
 
     /** The entry of a key; 0 if it is absent. It is valid until the next write. */
     static long find(RespCommandContext request, int keyIndex) {
-        return request.access().findLocked(request.key(keyIndex), request.length(keyIndex), ValueType.STRING);
+        return request.access()
+                .findLocked(request.checkedKeyAddress(keyIndex), request.length(keyIndex), ValueType.STRING);
     }
 
     /** Like {@link #find}, but an absent key counts as a keyspace miss. */
@@ -95,7 +96,7 @@ final class StringValueAccessor {
         int keyLength = request.length(keyIndex);
         long operation = request.access().scratch(EncodedOperation.prefixLength(flags) + keyLength + (long) length);
         long at = EncodedOperation.putPrefix(operation, type, flags, keyLength, length, 0, argument);
-        RawMemory.copy(request.key(keyIndex), at, keyLength);
+        RawMemory.copy(request.checkedKeyAddress(keyIndex), at, keyLength);
         RawMemory.copy(value, at + keyLength, length);
         var _ = CollectionAccessor.write(request, event, operation);
     }

@@ -50,7 +50,7 @@ public final class CollectionDescriptors {
     static final CommandSpec REDIS_CALL = redisCallSpec("redis.call", "Executes a command of the Redis protocol.")
             .flagged(RedisCommandFlag.WRITE)
             .with(CommandTrait.RETURNS_DATA)
-            .retried(RetrySafety.IN_SESSION);
+            .withRetrySafety(RetrySafety.IN_SESSION);
     static final CommandSpec REDIS_CALL_RO = redisCallSpec(
                     "redis.call_ro", "Executes a command of the Redis protocol that only reads.")
             .flagged(RedisCommandFlag.READONLY);
@@ -119,14 +119,14 @@ public final class CollectionDescriptors {
     private static CommandSpec mappedSpec(RespCommandMapping mapping, CommandSpec redis) {
         // Copy the Redis command's descriptor, and clear its Redis name, arity and key positions.
         CommandSpec spec =
-                redis.renamed(mapping.name()).redis("", 0, KeySpec.NONE).named();
+                redis.renamed(mapping.name()).redis("", 0, KeySpec.NONE).callableByName();
         for (RespCommandMapping.Argument argument : mapping.fields()) {
             if (argument.type() == RespArgumentType.KEY || argument.type() == RespArgumentType.KEYS) {
-                spec.of(ResourceKind.KEY, argument.field());
+                spec.onResource(ResourceKind.KEY, argument.field());
             }
         }
         for (RespCommandMapping.Endpoint endpoint : mapping.endpoints()) {
-            spec.at(endpoint.route());
+            spec.route(endpoint.route());
         }
         if (redis.has(RedisCommandFlag.BLOCKING)) {
             spec.with(CommandTrait.WAITS);
@@ -136,32 +136,32 @@ public final class CollectionDescriptors {
         } else {
             spec.without(CommandTrait.RETURNS_DATA);
         }
-        return spec.takes(mapping.request())
-                .returns(mapping.response())
-                .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY)
+        return spec.takes(mapping.requestSchema())
+                .returns(mapping.responseSchema())
+                .withRetrySafety(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY)
                 .freeze();
     }
 
     /** Describes a pass-through command. Permissions and rate limits apply to the Redis command that it carries. */
     private static CommandSpec redisCallSpec(String name, String summary) {
-        return ALL.other(Permission.READ, name, summary)
+        return ALL.declare(Permission.READ, name, summary)
                 .takes(ARGS, FieldSchema.optional(DatabaseParameter.FIELD, RESP))
                 .returns(any("result", "The reply."))
                 .rateLimitedAs(RateLimitClass.FREE);
     }
 
     private static CommandSpec scriptAdminSpec(String verb, String summary) {
-        return ALL.in(CommandFamily.SCRIPT)
-                .other(Permission.WRITE, "script." + verb, summary)
+        return ALL.withFamily(CommandFamily.SCRIPT)
+                .declare(Permission.WRITE, "script." + verb, summary)
                 .with(CommandTrait.ON_ALL_NAMES)
-                .at(CommandRoute.post("/script/" + verb).compatible());
+                .route(CommandRoute.post("/script/" + verb).compatible());
     }
 
     private static CommandSpec stats(CommandFamily family, String prefix, String pluralName) {
-        return ALL.in(family)
+        return ALL.withFamily(family)
                 .read(prefix + ".stats", "Returns statistics for all " + pluralName + ".")
                 .with(CommandTrait.ON_ALL_NAMES)
-                .at(CommandRoute.get("/" + prefix + "/stats").compatible());
+                .route(CommandRoute.get("/" + prefix + "/stats").compatible());
     }
 
     private static Field keyCountField(String name) {

@@ -65,7 +65,7 @@ public final class CollectionHandlerRegistry {
     private long cardinality(byte[] key, PendingReply client) {
         try {
             byte[] reply = bridgeHandlers
-                    .redis()
+                    .commandBridge()
                     .execute(List.of(JsonToRespTranslator.ascii("PFCOUNT"), key), client)
                     .resultNow();
             // A RESP integer is a colon, the digits, and CRLF.

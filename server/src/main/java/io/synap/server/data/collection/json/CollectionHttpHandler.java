@@ -32,7 +32,7 @@ final class CollectionHttpHandler implements RouteHandler {
         this.bridge = bridge;
         this.mapping = endpoint.mapping();
         this.hasBody = endpoint.route().body() != CommandRoute.Body.NONE;
-        this.variables = endpoint.route().variables();
+        this.variables = endpoint.route().pathVariableNames();
         this.defaults = DEFAULTS.getOrDefault(endpoint.route().template(), Map.of());
     }
 
@@ -47,10 +47,10 @@ final class CollectionHttpHandler implements RouteHandler {
         defaults.forEach(payload::put);
         exchange.query().forEach(payload::put);
         JsonObjectReader body = hasBody ? exchange.fields() : JsonObjectReader.of(null);
-        body.names().forEach(name -> payload.set(name, body.any(name)));
+        body.names().forEach(name -> payload.set(name, body.requireNode(name)));
         NativeByteString text = new NativeByteString();
         for (int i = 0; i < variables.size(); i++) {
-            exchange.path(i, text);
+            exchange.decodePathVariable(i, text);
             payload.put(variables.get(i), text.toArray());
         }
         return JsonObjectReader.of(payload);

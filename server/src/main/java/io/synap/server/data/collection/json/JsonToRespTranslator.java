@@ -30,7 +30,7 @@ final class JsonToRespTranslator {
     /** A Redis score or range bound: a decimal or inf, with a leading parenthesis if it is exclusive. */
     private static final Pattern NUMBER = Pattern.compile("\\(?[+-]?(?:inf|[\\d.]++(?:[eE][+-]?\\d++)?)");
 
-    private static final List<String> UNITS = List.of("m", "km", "mi", "ft");
+    private static final List<String> DISTANCE_UNITS = List.of("m", "km", "mi", "ft");
 
     private final JsonObjectReader payload;
     private final CommandLimits limits;
@@ -54,8 +54,8 @@ final class JsonToRespTranslator {
         mapping.fields().forEach(this::readField);
         for (List<Part> parts : mapping.steps()) {
             List<byte[]> step = new ArrayList<>();
-            addParts(parts, step);
-            if (mapping.redisName().equals("BITPOS") && hasOpenEnd()) {
+            expandTemplate(parts, step);
+            if (mapping.redisName().equals("BITPOS") && canOmitBitposEnd()) {
                 step.subList(step.size() - 2, step.size()).clear();
             }
             if (!step.isEmpty()) {
@@ -69,7 +69,7 @@ final class JsonToRespTranslator {
      * without a unit (it is in bytes, or 0). This matters because only without an end does Redis treat the value as
      * padded with 0 bits.
      */
-    private boolean hasOpenEnd() {
+    private boolean canOmitBitposEnd() {
         return !payload.has("end") && (payload.has("unit") ? fieldEquals("unit", "byte") : fieldEquals("start", "0"));
     }
 
@@ -102,7 +102,7 @@ final class JsonToRespTranslator {
         }
         for (String name : field.names()) {
             if (payload.has(name) && arguments.isEmpty()) {
-                convert(field, name, payload.any(name), arguments);
+                appendFieldArguments(field, name, payload.requireNode(name), arguments);
             }
         }
         if (!arguments.isEmpty()) {
@@ -119,14 +119,15 @@ final class JsonToRespTranslator {
      * Expands a template into a command's arguments: a Word is a literal, a Length is a field's argument count, a Group
      * is optional, and a Modifier emits nothing.
      */
-    private void addParts(List<Part> parts, List<byte[]> step) {
+    private void expandTemplate(List<Part> parts, List<byte[]> step) {
         for (Part part : parts) {
             switch (part) {
                 case RespCommandMapping.Word word -> step.add(ascii(word.text()));
                 case RespCommandMapping.Length length ->
                     step.add(ascii(Integer.toString(argumentsOf(length.field()).size())));
                 case RespCommandMapping.Modifier _ -> {}
-                case RespCommandMapping.Group group -> addParts(isPresent(group) ? group.parts() : List.of(), step);
+                case RespCommandMapping.OptionalGroup group ->
+                    expandTemplate(isPresent(group) ? group.parts() : List.of(), step);
                 case Argument field -> {
                     if (!field.defaultValue().isEmpty()) {
                         argumentsByField.putIfAbsent(field.name(), List.of(ascii(field.defaultValue())));
@@ -139,30 +140,31 @@ final class JsonToRespTranslator {
 
     /** Whether the payload has a value for this part, or for any part of this optional group. Keys do not count. */
     private boolean isPresent(Part part) {
-        return part instanceof RespCommandMapping.Group group
+        return part instanceof RespCommandMapping.OptionalGroup group
                 ? group.parts().stream().anyMatch(this::isPresent)
                 : part instanceof Argument field
                         && field.type() != RespArgumentType.KEY
                         && argumentsByField.containsKey(field.name());
     }
 
-    private void convert(Argument field, String name, JsonNode node, List<byte[]> target) {
+    private void appendFieldArguments(Argument field, String name, JsonNode node, List<byte[]> target) {
         switch (field.type()) {
-            case KEY, TEXT -> target.add(text(name, node, scratch));
-            case VALUE -> target.add(value(node, scratch));
-            case INTEGER -> target.add(ascii(Long.toString(integer(name, node))));
-            case COUNT -> target.add(count(name, node));
-            case NUMBER -> target.add(number(name, node));
-            case WORD -> target.add(ascii(parseKeyword(name, node, field.words())));
-            case FLAG -> target.addAll(flag(name, node) ? List.of(ascii(name)) : List.of());
-            case KEYS -> list(name).forEach(item -> target.add(text(name, item, scratch)));
-            case VALUES -> list(name).forEach(item -> target.add(value(item, scratch)));
-            case OCTETS -> list(name).forEach(item -> target.add(element(name, item)));
-            case NUMBERS -> list(name).forEach(item -> target.add(numberOrUnit(name, item)));
+            case KEY, TEXT -> target.add(parseText(name, node, scratch));
+            case VALUE -> target.add(parseValue(node, scratch));
+            case INTEGER -> target.add(ascii(Long.toString(parseInteger(name, node))));
+            case COUNT -> target.add(parseCount(name, node));
+            case NUMBER -> target.add(parseNumber(name, node));
+            case WORD -> target.add(ascii(parseKeyword(name, node, field.allowedKeywords())));
+            case FLAG -> target.addAll(parseBoolean(name, node) ? List.of(ascii(name)) : List.of());
+            case KEYS -> requireArray(name).forEach(item -> target.add(parseText(name, item, scratch)));
+            case VALUES -> requireArray(name).forEach(item -> target.add(parseValue(item, scratch)));
+            case OCTETS -> requireArray(name).forEach(item -> target.add(parseListElement(name, item)));
+            case NUMBERS -> requireArray(name).forEach(item -> target.add(parseNumberOrUnit(name, item)));
             case PAIRS -> addPairs(name, node, target);
             case SCORED -> addScoredMembers(name, target);
-            case LOCATIONS -> list(name).forEach(item -> addLocation(payload.element(name, item), target));
-            case OPERATIONS -> list(name).forEach(item -> addBitFieldOperation(payload.element(name, item), target));
+            case LOCATIONS -> requireArray(name).forEach(item -> addLocation(payload.element(name, item), target));
+            case OPERATIONS ->
+                requireArray(name).forEach(item -> addBitFieldOperation(payload.element(name, item), target));
         }
     }
 
@@ -170,20 +172,20 @@ final class JsonToRespTranslator {
      * Converts a list element: to JSON text if the payload's {@code type} is json; otherwise an array becomes raw
      * bytes, and anything else a normal value.
      */
-    private byte[] element(String name, JsonNode node) {
-        if (payload.has("type") && plainText(payload.any("type")).equalsIgnoreCase("json")) {
+    private byte[] parseListElement(String name, JsonNode node) {
+        if (payload.has("type") && plainText(payload.requireNode("type")).equalsIgnoreCase("json")) {
             ValueJsonCodec.readAsJson(node, scratch);
             return scratch.toArray();
         }
-        return node.isArray() ? octets(name, node) : value(node, scratch);
+        return node.isArray() ? parseByteArray(name, node) : parseValue(node, scratch);
     }
 
-    private JsonNode list(String name) {
+    private JsonNode requireArray(String name) {
         return payload.array(name, limits.batchMax());
     }
 
     /** Reads a value as kv.set does. Bytes can also be given as the base64 object that results use. */
-    static byte[] value(JsonNode node, NativeByteString scratch) {
+    static byte[] parseValue(JsonNode node, NativeByteString scratch) {
         if (isBase64(node)) {
             ValueJsonCodec.read(JsonObjectReader.of(node), scratch);
         } else {
@@ -198,9 +200,9 @@ final class JsonToRespTranslator {
                 && node.path("encoding").asText().equals("base64");
     }
 
-    static byte[] text(String name, JsonNode node, NativeByteString scratch) {
+    static byte[] parseText(String name, JsonNode node, NativeByteString scratch) {
         if (isBase64(node)) {
-            return value(node, scratch);
+            return parseValue(node, scratch);
         }
         JsonObjectReader.copyValue(node, name, scratch);
         return scratch.toArray();
@@ -213,7 +215,7 @@ final class JsonToRespTranslator {
                 : node.asText();
     }
 
-    static long integer(String name, JsonNode node) {
+    static long parseInteger(String name, JsonNode node) {
         try {
             return Long.parseLong(plainText(node));
         } catch (NumberFormatException e) {
@@ -221,15 +223,15 @@ final class JsonToRespTranslator {
         }
     }
 
-    private byte[] count(String name, JsonNode node) {
-        long count = integer(name, node);
+    private byte[] parseCount(String name, JsonNode node) {
+        long count = parseInteger(name, node);
         if (count > limits.listMax() || count < -limits.listMax()) {
             throw invalidField(name, "at most " + limits.listMax() + " (limits.scan_count_max)");
         }
         return ascii(Long.toString(count));
     }
 
-    private static byte[] number(String name, JsonNode node) {
+    private static byte[] parseNumber(String name, JsonNode node) {
         String text = plainText(node);
         if (!NUMBER.matcher(text).matches()) {
             throw invalidField(name, "a number");
@@ -237,15 +239,15 @@ final class JsonToRespTranslator {
         return ascii(text);
     }
 
-    private static byte[] numberOrUnit(String name, JsonNode node) {
-        return UNITS.contains(plainText(node)) ? ascii(plainText(node)) : number(name, node);
+    private static byte[] parseNumberOrUnit(String name, JsonNode node) {
+        return DISTANCE_UNITS.contains(plainText(node)) ? ascii(plainText(node)) : parseNumber(name, node);
     }
 
     private static String parseKeyword(String name, JsonNode node, List<String> words) {
         // LINSERT's position can also be given as the boolean "before": true selects the first keyword, and false the
         // second.
         String word = name.equals("before")
-                ? words.get(flag(name, node) ? 0 : 1)
+                ? words.get(parseBoolean(name, node) ? 0 : 1)
                 : plainText(node).toLowerCase(Locale.ROOT);
         if (!words.contains(word)) {
             throw invalidField(name, "one of " + words);
@@ -253,17 +255,17 @@ final class JsonToRespTranslator {
         return word;
     }
 
-    private static boolean flag(String name, JsonNode node) {
+    private static boolean parseBoolean(String name, JsonNode node) {
         if (!node.isBoolean()) {
             throw invalidField(name, "true or false");
         }
         return node.booleanValue();
     }
 
-    private static byte[] octets(String name, JsonNode numbers) {
+    private static byte[] parseByteArray(String name, JsonNode numbers) {
         byte[] bytes = new byte[numbers.size()];
         for (int i = 0; i < bytes.length; i++) {
-            long item = integer(name, numbers.get(i));
+            long item = parseInteger(name, numbers.get(i));
             if (item < 0 || item > 255) {
                 throw invalidField(name, "bytes from 0 to 255");
             }
@@ -274,54 +276,54 @@ final class JsonToRespTranslator {
 
     private void addPairs(String name, JsonNode node, List<byte[]> target) {
         if (!node.isObject()) {
-            for (JsonNode item : list(name)) {
+            for (JsonNode item : requireArray(name)) {
                 JsonObjectReader pair = payload.element(name, item);
-                target.add(value(pair.any("field"), scratch));
-                target.add(value(pair.any("value"), scratch));
+                target.add(parseValue(pair.requireNode("field"), scratch));
+                target.add(parseValue(pair.requireNode("value"), scratch));
             }
         } else if (node.size() > limits.batchMax()) {
             throw JsonObjectReader.invalid("field '" + name + "' holds more than " + limits.batchMax() + " elements");
         } else {
             node.forEachEntry((field, value) -> {
-                target.add(value(TextNode.valueOf(field), scratch));
-                target.add(value(value, scratch));
+                target.add(parseValue(TextNode.valueOf(field), scratch));
+                target.add(parseValue(value, scratch));
             });
         }
     }
 
     /** Accepts a list of objects with member and score, or a list of members with a parallel list named scores. */
     private void addScoredMembers(String name, List<byte[]> target) {
-        JsonNode members = list(name);
-        @Nullable JsonNode scores = payload.has("scores") ? list("scores") : null;
+        JsonNode members = requireArray(name);
+        @Nullable JsonNode scores = payload.has("scores") ? requireArray("scores") : null;
         if (scores != null && scores.size() != members.size()) {
             throw invalidField("scores", "as long as '" + name + "'");
         }
         for (int i = 0; i < members.size(); i++) {
             JsonObjectReader pair = scores == null ? payload.element(name, members.get(i)) : payload;
-            target.add(number("score", scores == null ? pair.any("score") : scores.get(i)));
-            target.add(value(scores == null ? pair.any("member") : members.get(i), scratch));
+            target.add(parseNumber("score", scores == null ? pair.requireNode("score") : scores.get(i)));
+            target.add(parseValue(scores == null ? pair.requireNode("member") : members.get(i), scratch));
         }
     }
 
     private void addLocation(JsonObjectReader position, List<byte[]> target) {
-        target.add(number("lon", position.any("lon")));
-        target.add(number("lat", position.any("lat")));
-        target.add(value(position.any("member"), scratch));
+        target.add(parseNumber("lon", position.requireNode("lon")));
+        target.add(parseNumber("lat", position.requireNode("lat")));
+        target.add(parseValue(position.requireNode("member"), scratch));
     }
 
     private static void addBitFieldOperation(JsonObjectReader fields, List<byte[]> target) {
-        String verb = parseKeyword("operation", fields.any("operation"), List.of("get", "set", "incrby"));
+        String verb = parseKeyword("operation", fields.requireNode("operation"), List.of("get", "set", "incrby"));
         target.add(ascii("OVERFLOW"));
         target.add(ascii(
                 fields.has("overflow")
-                        ? parseKeyword("overflow", fields.any("overflow"), List.of("wrap", "sat", "fail"))
+                        ? parseKeyword("overflow", fields.requireNode("overflow"), List.of("wrap", "sat", "fail"))
                         : "wrap"));
         target.add(ascii(verb));
         target.add(ascii((fields.flag("signed") ? "i" : "u") + fields.integer("width")));
         target.add(ascii(Long.toString(fields.integer("offset"))));
         if (!verb.equals("get")) {
             String name = verb.equals("set") ? "value" : "increment";
-            target.add(ascii(Long.toString(integer(name, fields.any(name)))));
+            target.add(ascii(Long.toString(parseInteger(name, fields.requireNode(name)))));
         }
     }
 

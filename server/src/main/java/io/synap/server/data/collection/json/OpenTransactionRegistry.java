@@ -49,7 +49,7 @@ public final class OpenTransactionRegistry {
 
     /**
      * The queued commands and watched keys of one client. Guarded by the registry until
-     * {@link OpenTransactionRegistry#take}.
+     * {@link OpenTransactionRegistry#removeForExecution}.
      */
     static final class OpenTransaction {
         final List<Step> steps = new ArrayList<>();
@@ -105,15 +105,15 @@ public final class OpenTransactionRegistry {
         return transaction != null && transaction.isQueueing;
     }
 
-    synchronized void add(Owner owner, Step step, int stepsMax, long now) {
+    synchronized void queueCommand(Owner owner, Step step, int stepsMax, long now) {
         OpenTransaction transaction = requireQueueing(owner, now);
         ensureNotAborted(transaction);
-        reserveBytes(transaction, transaction.steps.size() < stepsMax, bytesOf(step.payload()));
+        reserveBytesOrAbort(transaction, transaction.steps.size() < stepsMax, estimateHeapBytes(step.payload()));
         transaction.steps.add(step);
     }
 
     /** Aborts a transaction because one of its commands was refused. */
-    synchronized void fail(Owner owner, String reason) {
+    synchronized void abortIfOpen(Owner owner, String reason) {
         OpenTransaction transaction = transactions.get(owner);
         if (transaction != null) {
             abort(transaction, reason);
@@ -133,7 +133,7 @@ public final class OpenTransactionRegistry {
         long size = keys.stream()
                 .mapToLong(watchedKey -> NODE_BYTES + (long) watchedKey.key().length)
                 .sum();
-        reserveBytes(transaction, transaction.watched.size() + keys.size() <= keysMax, size);
+        reserveBytesOrAbort(transaction, transaction.watched.size() + keys.size() <= keysMax, size);
         transaction.watched.addAll(keys);
     }
 
@@ -153,14 +153,14 @@ public final class OpenTransactionRegistry {
     }
 
     /** Ends a transaction, and returns it for its execution. */
-    synchronized OpenTransaction take(Owner owner, long now) {
+    synchronized OpenTransaction removeForExecution(Owner owner, long now) {
         OpenTransaction transaction = requireQueueing(owner, now);
         remove(owner);
         ensureNotAborted(transaction);
         return transaction;
     }
 
-    /** Undoes {@link #take}, because the request is executed again. */
+    /** Undoes {@link #removeForExecution}, because the request is executed again. */
     synchronized void restore(Owner owner, OpenTransaction transaction) {
         remove(owner);
         transactions.put(owner, transaction);
@@ -169,14 +169,14 @@ public final class OpenTransactionRegistry {
     }
 
     /** Estimates the heap size of a payload. The estimate is also an upper bound for its size in the log. */
-    static long bytesOf(JsonNode node) {
+    static long estimateHeapBytes(JsonNode node) {
         long[] sum = {NODE_BYTES + 2L * (node.isValueNode() ? node.asText().length() : 0)};
         node.fieldNames().forEachRemaining(name -> sum[0] += NODE_BYTES + 2L * name.length());
-        node.forEach(child -> sum[0] += bytesOf(child));
+        node.forEach(child -> sum[0] += estimateHeapBytes(child));
         return sum[0];
     }
 
-    private void reserveBytes(OpenTransaction transaction, boolean isWithinCountLimit, long additionalBytes) {
+    private void reserveBytesOrAbort(OpenTransaction transaction, boolean isWithinCountLimit, long additionalBytes) {
         if (!isWithinCountLimit
                 || transaction.bytes + additionalBytes > TRANSACTION_BYTES_MAX
                 || bytes + additionalBytes > TOTAL_BYTES_MAX) {
@@ -211,7 +211,7 @@ public final class OpenTransactionRegistry {
             return transaction;
         }
         if (transactions.size() >= OPEN_MAX
-                || (transactions.size() >= OPEN_PER_ACCOUNT_MAX && isAtLimit(owner.account()))) {
+                || (transactions.size() >= OPEN_PER_ACCOUNT_MAX && isAccountAtLimit(owner.account()))) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "at most " + OPEN_MAX + " transactions can be open, and " + OPEN_PER_ACCOUNT_MAX
@@ -224,7 +224,7 @@ public final class OpenTransactionRegistry {
         return transaction;
     }
 
-    private boolean isAtLimit(String account) {
+    private boolean isAccountAtLimit(String account) {
         return !account.isEmpty()
                 && transactions.keySet().stream()
                                 .filter(owner -> owner.account().equals(account))
@@ -233,7 +233,7 @@ public final class OpenTransactionRegistry {
     }
 
     private @Nullable OpenTransaction findAndTouch(Owner owner, long now) {
-        sweep(now);
+        expireIdleTransactions(now);
         OpenTransaction transaction = transactions.get(owner);
         if (transaction != null) {
             transaction.lastUsedMillis = now;
@@ -242,7 +242,7 @@ public final class OpenTransactionRegistry {
     }
 
     /** Aborts idle transactions, and removes them after the retention time. Runs at most once a second. */
-    private void sweep(long now) {
+    private void expireIdleTransactions(long now) {
         if (now - lastSweepMillis < 1000) {
             return;
         }

@@ -109,7 +109,7 @@ public final class RespBridgeHandlers {
         this.idempotentExecutor = new IdempotentRequestExecutor(accessor);
     }
 
-    RedisCommandBridge redis() {
+    RedisCommandBridge commandBridge() {
         RedisCommandBridge bridge = redis;
         if (bridge == null) {
             bridge = bridgeSource.create(accessor, executor.timers(), limits.replyBytesMax());
@@ -122,7 +122,7 @@ public final class RespBridgeHandlers {
         return idempotentExecutor;
     }
 
-    JsonToRespTranslator arguments(RespCommandMapping mapping, JsonObjectReader payload) {
+    JsonToRespTranslator translate(RespCommandMapping mapping, JsonObjectReader payload) {
         return new JsonToRespTranslator(mapping, payload, limits, scratch);
     }
 
@@ -133,25 +133,25 @@ public final class RespBridgeHandlers {
      */
     public void execute(RespCommandMapping mapping, CommandCall call, JsonObjectReader payload, boolean mustExist) {
         CommandSpec spec = CommandCatalogue.get(mapping.name());
-        JsonToRespTranslator respTranslator = arguments(mapping, payload);
-        ResourceAccessFilter allowed = call.accessFilter();
-        if (!allowed.allowsAllNames()) {
-            respTranslator.keys().forEach(key -> allowed.require(scratch.set(key)));
+        JsonToRespTranslator respTranslator = translate(mapping, payload);
+        ResourceAccessFilter accessFilter = call.accessFilter();
+        if (!accessFilter.allowsAllNames()) {
+            respTranslator.keys().forEach(key -> accessFilter.require(scratch.set(key)));
         }
         int resultStep = mapping.steps().size() - 1;
         // The result is the reply of the last step that is not optional.
-        while (mapping.steps().get(resultStep).getFirst() instanceof RespCommandMapping.Group) {
+        while (mapping.steps().get(resultStep).getFirst() instanceof RespCommandMapping.OptionalGroup) {
             resultStep--;
         }
-        TranslatedRequest job = new TranslatedRequest(
+        TranslatedRequest request = new TranslatedRequest(
                 spec,
                 respTranslator.steps(),
                 resultStep,
-                shards(respTranslator.keys()),
+                shardMaskOf(respTranslator.keys()),
                 usesUnnamedKeys(spec),
                 executor.currentReply(),
                 ConnectionState.DEFAULT,
-                session(spec));
+                idempotencySessionFor(spec));
         BiConsumer<ResultEncoder, RespReplyTree> writer = (out, value) -> {
             if (accessor.transaction().dryRun() == null) {
                 counts.count(mapping);
@@ -160,49 +160,50 @@ public final class RespBridgeHandlers {
                 throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key, or no such item in it");
             }
             if (value.isNull()) {
-                call.missed();
+                call.markMiss();
             }
             new RespToJsonTranslator(out, mapping, respTranslator, scratch).write(value);
         };
-        long waitMillis = spec.waits() ? payload.integer(CommonCommandFields.WAIT_MS, 0) : 0;
+        long waitMillis = spec.mayBlock() ? payload.integer(CommonCommandFields.WAIT_MS, 0) : 0;
         if (waitMillis > 0 && !accessor.isInTransaction()) {
-            if (job.session() != null) {
+            if (request.session() != null) {
                 // Later requests of the session may legitimately execute before a blocking one.
-                job.session().allowOvertaking();
+                request.session().allowOvertaking();
             }
             call.poll(
                     Kind.KEY,
                     respTranslator.keys(),
                     waitMillis,
-                    (out, isLastAttempt) -> pollOnce(job, out, isLastAttempt, writer));
+                    (out, isLastAttempt) -> pollOnce(request, out, isLastAttempt, writer));
         } else {
-            executeAndRespond(job, call, writer);
+            executeAndRespond(request, call, writer);
         }
     }
 
     /** One attempt of a long poll. Returns false if the reply is null and the request keeps waiting. */
     private boolean pollOnce(
-            TranslatedRequest job,
+            TranslatedRequest request,
             ResultEncoder out,
             boolean isLastAttempt,
             BiConsumer<ResultEncoder, RespReplyTree> writer) {
-        byte[] encoded;
+        byte[] respReply;
         try {
-            encoded = executeAtomically(job, isLastAttempt).resultNow();
+            respReply = executeAtomically(request, isLastAttempt).resultNow();
         } catch (SynapException e) {
             if (e.code() != ErrorCode.CANCELLED) {
                 throw e;
             }
             // Another attempt of this request was cancelled. This attempt was not, so it ends with a null reply, as on
             // a timeout.
-            encoded = JsonToRespTranslator.ascii("_\r\n");
+            respReply = JsonToRespTranslator.ascii("_\r\n");
         }
-        IdempotencySequencer session = job.session();
+        IdempotencySequencer session = request.session();
         // Respond on the last attempt, on a non-null reply (a RESP3 null starts with an underscore), or if the session
         // has already recorded the outcome.
-        boolean shouldRespond = isLastAttempt || encoded[0] != '_' || (session != null && session.isOutcomeRecorded());
+        boolean shouldRespond =
+                isLastAttempt || respReply[0] != '_' || (session != null && session.isOutcomeRecorded());
         if (shouldRespond) {
-            writeResult(job, encoded, out, writer);
+            writeResult(request, respReply, out, writer);
         }
         return shouldRespond;
     }
@@ -220,16 +221,16 @@ public final class RespBridgeHandlers {
             // The session cannot deduplicate this command, so at least reject its delayed earlier attempts.
             executor.fenceEarlierAttempts();
         }
-        TranslatedRequest job = new TranslatedRequest(
+        TranslatedRequest request = new TranslatedRequest(
                 passThroughCommand,
                 List.of(arguments),
                 0,
-                shards(redis().keys(arguments)),
+                shardMaskOf(commandBridge().keys(arguments)),
                 usesUnnamedKeys(spec),
                 executor.currentReply(),
                 connection,
-                runsOutsideShards(spec) ? null : session(passThroughCommand));
-        executeAndRespond(job, call, (out, value) -> {
+                runsOutsideShards(spec) ? null : idempotencySessionFor(passThroughCommand));
+        executeAndRespond(request, call, (out, value) -> {
             out.beginObject().name("result");
             if (returnsRawResp) {
                 ValueJsonCodec.writeValue(out, replyBuffer.address(), replyBuffer.length());
@@ -243,14 +244,14 @@ public final class RespBridgeHandlers {
     /** @throws SynapException if the database or the version of RESP does not exist */
     static ConnectionState connectionState(JsonObjectReader payload) {
         long version = payload.integer(CollectionDescriptors.RESP, 3);
-        if (!CollectionDescriptors.RESP.allows(version)) {
+        if (!CollectionDescriptors.RESP.isInRange(version)) {
             throw JsonObjectReader.invalid("'resp' must be 2 or 3");
         }
         return new ConnectionState(DatabaseParameter.of(payload), version == 3);
     }
 
     void flushScripts(CommandCall call) {
-        int cached = redis().cachedScripts();
+        int cached = commandBridge().cachedScripts();
         var _ = runScriptSubcommand("FLUSH");
         call.out().beginObject().name("cleared").number(cached).endObject();
     }
@@ -267,7 +268,7 @@ public final class RespBridgeHandlers {
     private boolean runScriptSubcommand(String subcommand) {
         List<byte[]> arguments = List.of(JsonToRespTranslator.ascii("SCRIPT"), JsonToRespTranslator.ascii(subcommand));
         RespReplyTree value = RespReplyTree.read(replyBuffer
-                .set(redis().execute(arguments, executor.currentReply()).resultNow())
+                .set(commandBridge().execute(arguments, executor.currentReply()).resultNow())
                 .address());
         if (value.isError() && !value.text().startsWith("NOTBUSY")) {
             throw value.error();
@@ -278,7 +279,7 @@ public final class RespBridgeHandlers {
     List<byte[]> passThroughArguments(JsonObjectReader payload) {
         List<byte[]> arguments = new ArrayList<>();
         payload.array(CollectionDescriptors.ARGS, limits.batchMax())
-                .forEach(argument -> arguments.add(JsonToRespTranslator.value(argument, scratch)));
+                .forEach(argument -> arguments.add(JsonToRespTranslator.parseValue(argument, scratch)));
         return arguments;
     }
 
@@ -294,8 +295,8 @@ public final class RespBridgeHandlers {
             throw new SynapException(
                     ErrorCode.UNKNOWN_COMMAND, "unknown command '" + JsonObjectReader.shorten(name) + "'");
         }
-        boolean isOnData = spec.domain() != PermissionDomain.ADMIN && spec.family() != CommandFamily.PUBSUB;
-        if (!isOnData && !STATELESS.contains(spec.redisName())) {
+        boolean isDataCommand = spec.domain() != PermissionDomain.ADMIN && spec.family() != CommandFamily.PUBSUB;
+        if (!isDataCommand && !STATELESS.contains(spec.redisName())) {
             throw new SynapException(
                     ErrorCode.NOT_SUPPORTED,
                     "'" + passThroughCommand.name() + "' executes commands on data, not " + spec.redisName());
@@ -307,7 +308,7 @@ public final class RespBridgeHandlers {
     }
 
     /** Returns the shards of the names as a mask; bit i is shard i. */
-    long shards(List<byte[]> names) {
+    long shardMaskOf(List<byte[]> names) {
         long shards = 0;
         for (byte[] name : names) {
             shards |= 1L << HashSlots.shardOf(scratch.set(name).address(), name.length);
@@ -316,29 +317,34 @@ public final class RespBridgeHandlers {
     }
 
     private void executeAndRespond(
-            TranslatedRequest job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
-        CompletableFuture<byte[]> encoded = job.steps().size() > 1 || job.session() != null
-                ? executeAtomically(job, /* isLastAttempt= */ true)
-                : redis().execute(job.steps().getFirst(), job.client(), job.connection(), this::checkReplyFits);
-        if (encoded.isDone()) {
-            writeResult(job, encoded.resultNow(), call.out(), writer);
+            TranslatedRequest request, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+        CompletableFuture<byte[]> respReply = request.steps().size() > 1 || request.session() != null
+                ? executeAtomically(request, /* isLastAttempt= */ true)
+                : commandBridge()
+                        .execute(
+                                request.steps().getFirst(),
+                                request.client(),
+                                request.connection(),
+                                this::checkReplyFits);
+        if (respReply.isDone()) {
+            writeResult(request, respReply.resultNow(), call.out(), writer);
             return;
         }
         // Later commands of the connection wait for an unfinished write. Scripts are exempt, so that the client can
         // still send SCRIPT KILL. A script in an idempotency session is not exempt: it is suspended only after it has
         // written, and then it cannot be killed anyway.
-        if (job.spec().writes() && (job.spec().family() != CommandFamily.SCRIPT || job.session() != null)) {
+        if (request.spec().writes() && (request.spec().family() != CommandFamily.SCRIPT || request.session() != null)) {
             call.holdLaterCommands();
         }
-        call.await(encoded, completedReply -> {
+        call.await(respReply, completedReply -> {
             // Other requests have used the accessor in the meantime, so the log position that this reply depends on is
             // lost. Wait for the writes of all shards instead.
-            accessor.observeAll();
-            writeResult(job, completedReply, call.out(), writer);
+            accessor.holdReplyForAllShards();
+            writeResult(request, completedReply, call.out(), writer);
         });
     }
 
-    private @Nullable IdempotencySequencer session(CommandSpec spec) {
+    private @Nullable IdempotencySequencer idempotencySessionFor(CommandSpec spec) {
         return spec.writes() && !accessor.isInTransaction()
                 ? executor.currentReply().session()
                 : null;
@@ -348,8 +354,8 @@ public final class RespBridgeHandlers {
      * Whether a command is executed outside the shards and by another thread, so that no shard transaction can contain
      * it.
      */
-    static boolean runsOutsideShards(CommandSpec redis) {
-        return redis.redisName().equals("FUNCTION");
+    static boolean runsOutsideShards(CommandSpec spec) {
+        return spec.redisName().equals("FUNCTION");
     }
 
     /** Whether a command can need shards that its arguments do not name: a script, SORT, or a command on all keys. */
@@ -357,14 +363,14 @@ public final class RespBridgeHandlers {
         return spec.family() == CommandFamily.SCRIPT
                 || spec.redisName().startsWith("SORT")
                 || (spec.domain() == PermissionDomain.KV
-                        && spec.names().isEmpty()
+                        && spec.resourceArguments().isEmpty()
                         && !spec.keys().hasKeys());
     }
 
     /** Whether a reply is a transient error. The client retries after such an error with the same sequence number. */
-    private boolean isTemporaryError(byte[] encoded) {
-        return encoded[0] == '-'
-                && RespReplyTree.read(replyBuffer.set(encoded).address())
+    private boolean isTemporaryError(byte[] respReply) {
+        return respReply[0] == '-'
+                && RespReplyTree.read(replyBuffer.set(respReply).address())
                         .error()
                         .code()
                         .retryIsSafe();
@@ -376,9 +382,9 @@ public final class RespBridgeHandlers {
      *
      * @param isLastAttempt false if the request keeps waiting after a null reply
      */
-    private CompletableFuture<byte[]> executeAtomically(TranslatedRequest job, boolean isLastAttempt) {
+    private CompletableFuture<byte[]> executeAtomically(TranslatedRequest request, boolean isLastAttempt) {
         long bytes = IdempotentRequestExecutor.LOG_BYTES;
-        for (List<byte[]> step : job.steps()) {
+        for (List<byte[]> step : request.steps()) {
             bytes += step.stream()
                     .mapToLong(argument -> argument.length + (long) ARGUMENT_LOG_BYTES)
                     .sum();
@@ -388,15 +394,22 @@ public final class RespBridgeHandlers {
         }
         // Only a final reply is stored for retries: neither a null after which the request keeps waiting, nor a
         // transient error.
-        Predicate<byte[]> isDefinite = encoded -> (isLastAttempt || encoded[0] != '_') && !isTemporaryError(encoded);
+        Predicate<byte[]> isFinalReply =
+                respReply -> (isLastAttempt || respReply[0] != '_') && !isTemporaryError(respReply);
         List<CompletableFuture<byte[]>> replies = new ArrayList<>();
         byte[] result = idempotentExecutor.executeOnce(
-                job.session(), job.spec().name(), job.shards(), job.mayNeedMoreShards(), isDefinite, () -> {
+                request.session(),
+                request.spec().name(),
+                request.shards(),
+                request.mayNeedMoreShards(),
+                isFinalReply,
+                () -> {
                     accessor.transaction()
-                            .allowSuspension(
-                                    job.session() != null && job.steps().size() == 1);
-                    for (List<byte[]> step : job.steps()) {
-                        replies.add(redis().execute(step, job.client(), job.connection(), this::checkReplyFits));
+                            .setSuspensionAllowed(
+                                    request.session() != null && request.steps().size() == 1);
+                    for (List<byte[]> step : request.steps()) {
+                        replies.add(commandBridge()
+                                .execute(step, request.client(), request.connection(), this::checkReplyFits));
                         if (!replies.getLast().isDone()) {
                             // The script is suspended. This placeholder is not used, because the pending future is
                             // returned below.
@@ -406,7 +419,7 @@ public final class RespBridgeHandlers {
                             return replies.getLast().resultNow();
                         }
                     }
-                    return replies.get(job.resultStep()).resultNow();
+                    return replies.get(request.resultStep()).resultNow();
                 });
         return replies.isEmpty() || replies.getLast().isDone()
                 ? CompletableFuture.completedFuture(result)
@@ -417,10 +430,10 @@ public final class RespBridgeHandlers {
      * Throws if a reply would exceed the heap budget or the parser's limits. The trial reservation and the scratch
      * memory are released at once.
      */
-    private void checkReplyFits(byte[] encoded) {
-        RequestHeapBudget.GLOBAL.release(reserveHeap(encoded, /* isWriteResult= */ false));
+    private void checkReplyFits(byte[] respReply) {
+        RequestHeapBudget.GLOBAL.release(reserveHeap(respReply, /* isWriteResult= */ false));
         try {
-            var _ = RespReplyTree.read(replyBuffer.set(encoded).address());
+            var _ = RespReplyTree.read(replyBuffer.set(respReply).address());
         } finally {
             var _ = replyBuffer.reserve(0);
         }
@@ -430,9 +443,9 @@ public final class RespBridgeHandlers {
      * Reserves the heap for converting a reply, and returns the reserved bytes. The result of a write is converted even
      * if the budget is exhausted.
      */
-    private long reserveHeap(byte[] encoded, boolean isWriteResult) {
+    private long reserveHeap(byte[] respReply, boolean isWriteResult) {
         RequestHeapBudget budget = RequestHeapBudget.GLOBAL;
-        long heap = encoded.length <= RedisCommandBridge.UNCOUNTED_BYTES ? 0 : heapBytes(encoded);
+        long heap = respReply.length <= RedisCommandBridge.UNCOUNTED_BYTES ? 0 : estimateConversionHeapBytes(respReply);
         if (heap > budget.bytesMax()) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
@@ -446,17 +459,20 @@ public final class RespBridgeHandlers {
     }
 
     private void writeResult(
-            TranslatedRequest job, byte[] encoded, ResultEncoder out, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+            TranslatedRequest request,
+            byte[] respReply,
+            ResultEncoder out,
+            BiConsumer<ResultEncoder, RespReplyTree> writer) {
         long heap = 0;
         try {
-            heap = reserveHeap(encoded, job.spec().writes());
-            RespReplyTree value = RespReplyTree.read(replyBuffer.set(encoded).address());
+            heap = reserveHeap(respReply, request.spec().writes());
+            RespReplyTree value = RespReplyTree.read(replyBuffer.set(respReply).address());
             if (value.isError()) {
                 throw value.error();
             }
             writer.accept(out, value);
         } catch (SynapException e) {
-            throw e.code() == ErrorCode.REPLY_TOO_LARGE ? toResultLostError(job, e) : e;
+            throw e.code() == ErrorCode.REPLY_TOO_LARGE ? asResultLostIfWrite(request, e) : e;
         } finally {
             RequestHeapBudget.GLOBAL.release(heap);
             var _ = replyBuffer.reserve(0);
@@ -467,21 +483,21 @@ public final class RespBridgeHandlers {
      * Estimates a reply's peak heap use while it is written and sent. Returns more than the whole budget if the result
      * would be too long.
      */
-    private long heapBytes(byte[] encoded) {
+    private long estimateConversionHeapBytes(byte[] respReply) {
         long escaped = 0;
-        for (byte octet : encoded) {
+        for (byte octet : respReply) {
             // In JSON a control character takes six bytes. Quotes, backslashes and non-ASCII bytes count as two.
             escaped += octet >= 0 && octet < ' '
                     ? TransactionStepCall.ESCAPED_BYTES
                     : octet < 0 || octet == '"' || octet == '\\' ? 2 : 1;
         }
         // The JSON encoder reserves space for worst-case escaping, and its output is copied once more for the socket.
-        long heap = (2L + TransactionStepCall.ESCAPED_BYTES) * encoded.length + 2 * escaped;
+        long heap = (2L + TransactionStepCall.ESCAPED_BYTES) * respReply.length + 2 * escaped;
         return escaped > limits.replyBytesMax() ? RequestHeapBudget.GLOBAL.bytesMax() + 1 : heap;
     }
 
     /** Rewrites the error of a write, which must not suggest that nothing was applied. */
-    private static SynapException toResultLostError(TranslatedRequest job, SynapException reason) {
-        return job.spec().writes() ? RedisCommandBridge.resultLost(reason) : reason;
+    private static SynapException asResultLostIfWrite(TranslatedRequest request, SynapException reason) {
+        return request.spec().writes() ? RedisCommandBridge.resultLost(reason) : reason;
     }
 }

@@ -78,8 +78,8 @@ final class RespToJsonTranslator {
             case REQUESTED_FIELDS -> writeRequestedFields(result.name(), value);
             case PAIRS -> writePairs(value, "field", "value", element -> writeAny(out, element));
             case SCORED -> writePairs(value, "member", "score", element -> writeNumber(out, element));
-            case PAGE -> writePage(value.text());
-            case POINTS -> writeList(value, this::writePoint);
+            case PAGE -> writePagination(value.text());
+            case POINTS -> writeList(value, this::writeCoordinates);
             case PLACES -> writeList(value, this::writeGeoMatch);
             case DIGEST -> out.text(sha1(requestArguments.argumentsOf("script").getFirst()));
         }
@@ -142,21 +142,21 @@ final class RespToJsonTranslator {
         byte[] argument = requestArguments.argumentsOf(name).getFirst();
         if (mapping.fields().stream()
                 .anyMatch(field -> field.name().equals(name) && field.type() == RespArgumentType.INTEGER)) {
-            out.number(integer(argument));
+            out.number(parseInteger(argument));
         } else {
             ValueJsonCodec.writeValueOrNull(out, scratch.set(argument));
         }
     }
 
-    private static long integer(byte[] digits) {
+    private static long parseInteger(byte[] digits) {
         return Long.parseLong(new String(digits, StandardCharsets.US_ASCII));
     }
 
     /** Writes an integer. If JavaScript would round it, also writes it as text in the field {@code name_text}. */
-    private void writeExactInteger(String name, long sum) {
-        out.number(sum);
-        if (sum > SAFE_INTEGER_MAX || sum < -SAFE_INTEGER_MAX) {
-            out.name(name + "_text").text(Long.toString(sum));
+    private void writeExactInteger(String name, long value) {
+        out.number(value);
+        if (value > SAFE_INTEGER_MAX || value < -SAFE_INTEGER_MAX) {
+            out.name(name + "_text").text(Long.toString(value));
         }
     }
 
@@ -166,12 +166,13 @@ final class RespToJsonTranslator {
         out.endArray();
     }
 
-    private void writePairs(RespReplyTree value, String first, String second, Consumer<RespReplyTree> writer) {
+    private void writePairs(
+            RespReplyTree value, String firstFieldName, String secondFieldName, Consumer<RespReplyTree> writer) {
         List<RespReplyTree> children = value.pairs();
         out.beginArray();
         for (int i = 0; i < children.size(); i += 2) {
-            writeAny(out.beginObject().name(first), children.get(i));
-            out.name(second);
+            writeAny(out.beginObject().name(firstFieldName), children.get(i));
+            out.name(secondFieldName);
             writer.accept(children.get(i + 1));
             out.endObject();
         }
@@ -225,14 +226,14 @@ final class RespToJsonTranslator {
         out.endObject();
     }
 
-    private void writePage(String cursor) {
+    private void writePagination(String cursor) {
         out.beginObject()
                 .name("limit")
-                .number(integer(requestArguments.argumentsOf("limit").getFirst()));
+                .number(parseInteger(requestArguments.argumentsOf("limit").getFirst()));
         out.name("cursor").any(cursor.equals("0") ? null : cursor).endObject();
     }
 
-    private void writePoint(RespReplyTree value) {
+    private void writeCoordinates(RespReplyTree value) {
         if (value.isNull()) {
             out.nullValue();
             return;
@@ -246,7 +247,7 @@ final class RespToJsonTranslator {
         writeAny(out.beginObject().name("member"), value.at(0));
         writeNumber(out.name("distance"), value.at(1));
         out.name("hash").number(value.at(2).integer()).name("coord");
-        writePoint(value.at(3));
+        writeCoordinates(value.at(3));
         out.endObject();
     }
 

@@ -39,32 +39,32 @@ public final class TransactionDescriptors {
     static final CommandSpec TRANSACTION_RUN = execution(
                     "run", "Executes several commands atomically, if the watched keys are unchanged.")
             .takes(COMMANDS, optional(WATCH, WATCH_ROOMS))
-            .retried(RetrySafety.IN_SESSION)
-            .at(post("/api/v1/transactions"));
+            .withRetrySafety(RetrySafety.IN_SESSION)
+            .route(post("/api/v1/transactions"));
     static final CommandSpec TRANSACTION_MULTI =
             preparation("multi", "Begins to queue the writes that have a client_id.");
     static final CommandSpec TRANSACTION_EXEC = execution(
                     "exec", "Executes the queued writes as one, if the watched keys are unchanged.")
             .takes(optional(CLIENT_ID))
-            .at(post("/transaction/exec").compatible());
+            .route(post("/transaction/exec").compatible());
     static final CommandSpec TRANSACTION_DISCARD = preparation("discard", "Drops the queued writes.");
     static final CommandSpec TRANSACTION_UNWATCH = preparation("unwatch", "Unwatches all keys.");
     static final CommandSpec TRANSACTION_WATCH = ALL.read(
                     "transaction.watch", "Returns the versions of keys, and keeps them for a client_id.")
-            .of(ResourceKind.KEY, KEYS)
+            .onResource(ResourceKind.KEY, KEYS)
             .takes(KEYS, optional(CLIENT_ID))
             .returns(SUCCESS, MESSAGE, map("versions", INTEGER, "The version of each key; 0 if it is absent."))
-            .at(post("/transaction/watch").compatible())
+            .route(post("/transaction/watch").compatible())
             .with(CommandTrait.ON_LEADER);
 
     private TransactionDescriptors() {}
 
     /** Describes a command that manages a transaction and changes no data. */
     private static CommandSpec preparation(String verb, String summary) {
-        return ALL.other(Permission.WRITE, "transaction." + verb, summary)
+        return ALL.declare(Permission.WRITE, "transaction." + verb, summary)
                 .takes(optional(CLIENT_ID))
                 .returns(SUCCESS, MESSAGE)
-                .at(post("/transaction/" + verb).compatible());
+                .route(post("/transaction/" + verb).compatible());
     }
 
     private static CommandSpec execution(String verb, String summary) {

@@ -108,8 +108,8 @@ final class TransactionHandlers {
 
     void register() {
         executor.registry()
-                .add(TransactionDescriptors.TRANSACTION_RUN, this::run)
-                .add(TransactionDescriptors.TRANSACTION_EXEC, this::exec)
+                .add(TransactionDescriptors.TRANSACTION_RUN, this::handleRun)
+                .add(TransactionDescriptors.TRANSACTION_EXEC, this::handleExec)
                 .add(TransactionDescriptors.TRANSACTION_WATCH, this::watch)
                 .add(TransactionDescriptors.TRANSACTION_MULTI, call -> {
                     openTransactions.begin(owner(call), accessor.now());
@@ -123,7 +123,7 @@ final class TransactionHandlers {
                     openTransactions.unwatch(owner(call), accessor.now());
                     beginSuccessResponse(call, "Keys unwatched").endObject();
                 });
-        executor.setTransactionQueue((spec, call) -> openTransactions.hasAny() && tryQueue(spec, call));
+        executor.setTransactionInterceptor((spec, call) -> openTransactions.hasAny() && tryQueue(spec, call));
     }
 
     private static Owner owner(CommandCall call) {
@@ -156,18 +156,18 @@ final class TransactionHandlers {
             return false;
         }
         ObjectNode payload = JsonNodeFactory.instance.objectNode();
-        call.payload().names().forEach(name -> payload.set(name, call.payload().any(name)));
+        call.payload().names().forEach(name -> payload.set(name, call.payload().requireNode(name)));
         Step step = new Step(spec.name(), payload);
         try {
             if (executor.currentReply().session() != null) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "a queued command cannot have a number");
             }
-            var _ = plan(step, /* isFirstAccessCheck= */ false);
+            var _ = validateAndPlan(step, /* isFirstAccessCheck= */ false);
         } catch (SynapException e) {
-            openTransactions.fail(owner, spec.name() + " was refused");
+            openTransactions.abortIfOpen(owner, spec.name() + " was refused");
             throw e;
         }
-        openTransactions.add(owner, step, limits.batchMax(), accessor.now());
+        openTransactions.queueCommand(owner, step, limits.batchMax(), accessor.now());
         call.out()
                 .beginObject()
                 .name("success")
@@ -186,7 +186,7 @@ final class TransactionHandlers {
         for (String key : keys.stream().distinct().toList()) {
             call.accessFilter().require(scratch.set(key));
             byte[] name = scratch.toArray();
-            watched.add(new Watched(name, version(name)));
+            watched.add(new Watched(name, currentKeyVersion(name)));
             out.name(key).number(watched.getLast().version());
         }
         out.endObject().endObject();
@@ -195,16 +195,16 @@ final class TransactionHandlers {
         }
     }
 
-    private long version(byte[] key) {
+    private long currentKeyVersion(byte[] key) {
         try {
-            long entry = accessor.peekEntry(scratch.set(key).address(), key.length);
+            long entry = accessor.openEntryWithoutTouch(scratch.set(key).address(), key.length);
             return entry == 0 ? 0 : KeyValueEntry.version(entry);
         } finally {
             accessor.close();
         }
     }
 
-    private long nextOffset(Bytes name) {
+    private long currentRoomNextOffset(Bytes name) {
         scratch.set(name.toArray());
         try {
             StreamRoom room = accessor.open(scratch.address(), scratch.length())
@@ -216,7 +216,7 @@ final class TransactionHandlers {
         }
     }
 
-    private void run(CommandCall call) {
+    private void handleRun(CommandCall call) {
         JsonObjectReader payload = call.payload();
         List<Step> steps = new ArrayList<>();
         for (JsonNode element : payload.array(TransactionDescriptors.COMMANDS, limits.batchMax())) {
@@ -229,27 +229,28 @@ final class TransactionHandlers {
             if (watched.size() == limits.batchMax()) {
                 throw JsonObjectReader.invalid("field 'watch' holds more than " + limits.batchMax() + " elements");
             }
-            long version = JsonToRespTranslator.integer("watch", versions.any(key));
+            long version = JsonToRespTranslator.parseInteger("watch", versions.requireNode(key));
             call.identity().permissions().require(PermissionDomain.KV, Permission.READ, scratch.set(key));
             watched.add(new Watched(scratch.toArray(), version));
         }
         JsonObjectReader offsets = payload.object(TransactionDescriptors.WATCH_ROOMS);
-        Map<Bytes, Long> rooms = new HashMap<>();
+        Map<Bytes, Long> watchedRoomOffsets = new HashMap<>();
         for (String room : offsets.names()) {
-            if (rooms.size() == limits.batchMax()) {
+            if (watchedRoomOffsets.size() == limits.batchMax()) {
                 throw JsonObjectReader.invalid(
                         "field 'watch_rooms' holds more than " + limits.batchMax() + " elements");
             }
-            long offset = JsonToRespTranslator.integer("watch_rooms", offsets.any(room));
+            long offset = JsonToRespTranslator.parseInteger("watch_rooms", offsets.requireNode(room));
             call.identity().permissions().require(PermissionDomain.STREAM, Permission.READ, scratch.set(room));
-            rooms.put(Bytes.of(scratch.toArray()), offset);
+            watchedRoomOffsets.put(Bytes.of(scratch.toArray()), offset);
         }
-        execute(call, steps, watched, rooms, /* isFirstAccessCheck= */ true);
+        execute(call, steps, watched, watchedRoomOffsets, /* isFirstAccessCheck= */ true);
     }
 
-    private void exec(CommandCall call) {
+    private void handleExec(CommandCall call) {
         Owner owner = owner(call);
-        OpenTransactionRegistry.OpenTransaction transaction = openTransactions.take(owner, accessor.now());
+        OpenTransactionRegistry.OpenTransaction transaction =
+                openTransactions.removeForExecution(owner, accessor.now());
         try {
             execute(call, transaction.steps, transaction.watched, Map.of(), /* isFirstAccessCheck= */ false);
         } catch (WalFullException | ShardBusyException e) {
@@ -264,25 +265,27 @@ final class TransactionHandlers {
     /**
      * Executes a transaction.
      *
-     * @param rooms the next offset that each watched room must have
+     * @param watchedRoomOffsets the next offset that each watched room must have
      * @param isFirstAccessCheck false if the commands already passed access control when they were queued
      */
     private void execute(
             CommandCall call,
             List<Step> steps,
             List<Watched> watched,
-            Map<Bytes, Long> rooms,
+            Map<Bytes, Long> watchedRoomOffsets,
             boolean isFirstAccessCheck) {
         long bytes = steps.stream()
-                .mapToLong(step -> OpenTransactionRegistry.bytesOf(step.payload()))
+                .mapToLong(step -> OpenTransactionRegistry.estimateHeapBytes(step.payload()))
                 .sum();
         if (!accessor.hasLogSpace(bytes + IdempotentRequestExecutor.LOG_BYTES)) {
             throw new WalFullException();
         }
-        List<PlannedStep> planned =
-                steps.stream().map(step -> plan(step, isFirstAccessCheck)).toList();
-        long shards = bridge.shards(watched.stream().map(Watched::key).toList())
-                | bridge.shards(rooms.keySet().stream().map(Bytes::toArray).toList());
+        List<PlannedStep> planned = steps.stream()
+                .map(step -> validateAndPlan(step, isFirstAccessCheck))
+                .toList();
+        long shards = bridge.shardMaskOf(watched.stream().map(Watched::key).toList())
+                | bridge.shardMaskOf(
+                        watchedRoomOffsets.keySet().stream().map(Bytes::toArray).toList());
         for (PlannedStep plannedStep : planned) {
             shards |= plannedStep.shards();
         }
@@ -298,14 +301,15 @@ final class TransactionHandlers {
                                 accessor.commit();
                             }
                             JsonResultEncoder out = new JsonResultEncoder(256);
-                            boolean unchanged =
-                                    watched.stream().allMatch(watch -> version(watch.key()) == watch.version())
-                                            && rooms.entrySet().stream()
-                                                    .allMatch(watch -> nextOffset(watch.getKey()) == watch.getValue());
+                            boolean unchanged = watched.stream()
+                                            .allMatch(watch -> currentKeyVersion(watch.key()) == watch.version())
+                                    && watchedRoomOffsets.entrySet().stream()
+                                            .allMatch(
+                                                    watch -> currentRoomNextOffset(watch.getKey()) == watch.getValue());
                             out.beginObject().name("success").flag(unchanged);
                             if (unchanged) {
                                 admit(planned);
-                                performDryRun(call, planned);
+                                dryRunIfNeeded(call, planned);
                                 out.name("results").beginArray();
                                 Set<Bytes> oversizedNames = new HashSet<>();
                                 planned.forEach(plannedStep -> executeStep(call, plannedStep, out, oversizedNames));
@@ -338,11 +342,11 @@ final class TransactionHandlers {
      * Simulates the commands if one that follows the first write could be refused, so that the transaction fails before
      * it changes anything.
      *
-     * @throws SynapException see {@link TransactionDryRun#check}
+     * @throws SynapException see {@link TransactionDryRun#dryRunCommand}
      */
-    private void performDryRun(CommandCall call, List<PlannedStep> planned) {
+    private void dryRunIfNeeded(CommandCall call, List<PlannedStep> planned) {
         if (planned.stream()
-                .dropWhile(plannedStep -> !TransactionDryRun.hasEffects(plannedStep.effective()))
+                .dropWhile(plannedStep -> !TransactionDryRun.mayWriteOrPublish(plannedStep.effective()))
                 .skip(1)
                 .noneMatch(this::needsDryRun)) {
             return;
@@ -356,11 +360,12 @@ final class TransactionHandlers {
                         .names()
                         .forEach(name ->
                                 dryRun.recordName(spec, scratch.set(name).address(), name.length));
-                int size = results.size();
+                int resultStart = results.size();
                 // Keep a simulated result only if the real execution will repeat it, so that only such results count
                 // towards the size limit.
-                if (needsDryRun(plannedStep) && !dryRun.check(spec, () -> runHandler(call, plannedStep, results))) {
-                    results.truncate(size);
+                if (needsDryRun(plannedStep)
+                        && !dryRun.dryRunCommand(spec, () -> runHandler(call, plannedStep, results))) {
+                    results.truncate(resultStart);
                 }
                 dryRun.endCommand(spec);
             }
@@ -368,20 +373,22 @@ final class TransactionHandlers {
     }
 
     /** Whether a command's key names an existing room (a stream) for which the client may lack permission. */
-    private boolean mayBeDeniedRoom(PlannedStep step) {
-        return TransactionDryRun.needsCheckOnRoom(
+    private boolean needsRoomPermissionCheck(PlannedStep step) {
+        return TransactionDryRun.needsDryRunIfKeyIsRoom(
                         step.effective(), executor.currentReply().identity().permissions())
                 && step.names().stream()
                         .anyMatch(name ->
-                                accessor.rooms().exists(scratch.set(name).address(), name.length));
+                                accessor.rooms().roomExists(scratch.set(name).address(), name.length));
     }
 
     private boolean needsDryRun(PlannedStep step) {
         CommandSpec spec = step.effective();
-        boolean hasResult = TransactionDryRun.canCheck(spec) && (!spec.writes() || spec.returnsData());
+        boolean hasResult = TransactionDryRun.supportsDryRun(spec) && (!spec.writes() || spec.returnsData());
         // The size is tripled because a character takes up to three bytes in UTF-8. Internal job queues are not
         // checked: a refused message must fail only its own command, which the job records as a failed run.
-        return (hasResult || mayBeDeniedRoom(step) || TransactionDryRun.needsCheck(accessor, spec, 3 * step.bytes()))
+        return (hasResult
+                        || needsRoomPermissionCheck(step)
+                        || TransactionDryRun.needsDryRun(accessor, spec, 3 * step.bytes()))
                 && !(spec.domain() == PermissionDomain.QUEUE
                         && step.names().stream().anyMatch(InternalQueues::isInternal));
     }
@@ -394,14 +401,14 @@ final class TransactionHandlers {
      */
     private void executeStep(CommandCall call, PlannedStep planned, JsonResultEncoder out, Set<Bytes> oversizedNames) {
         CommandSpec spec = planned.command().spec();
-        int size = out.size();
+        int resultStart = out.size();
         accessor.transaction().beginStep();
         try {
             if (spec.writes() && !oversizedNames.isEmpty() && mayChangeAny(planned, oversizedNames)) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (spec.writes()) {
-                accessor.ensureTransactionCapacity(planned.effective().has(RedisCommandFlag.DENYOOM));
+                accessor.admitTransactionWrite(planned.effective().has(RedisCommandFlag.DENYOOM));
             }
             // A HistoryMissException (stream events must be loaded from disk) restarts the whole transaction. Any other
             // error becomes this command's result.
@@ -415,8 +422,8 @@ final class TransactionHandlers {
                         .auditRefusal(
                                 spec.name(), executor.currentReply().authState().host(), e);
             }
-            accessor.transaction().noteError(e, planned.effective().receives());
-            out.truncate(size);
+            accessor.transaction().noteError(e, planned.effective().isBlockingConsume());
+            out.truncate(resultStart);
             out.beginObject().name("error").text(String.valueOf(e.getMessage()));
             out.name("code").text(e.code().name()).endObject();
             if (e.code() == ErrorCode.REPLY_TOO_LARGE) {
@@ -436,10 +443,10 @@ final class TransactionHandlers {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         CommandSpec spec = planned.command().spec();
-        ResourceAccessFilter allowed =
+        ResourceAccessFilter accessFilter =
                 ResourceAccessFilter.of(spec, call.identity().permissions());
         TransactionStepCall step = new TransactionStepCall(
-                call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
+                call, accessFilter, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
         planned.command().handler().handle(step);
         // Fail if the result that was just written exceeds the limit.
         step.ensureCapacity(0);
@@ -449,14 +456,14 @@ final class TransactionHandlers {
      * Returns false if the command is a write that returns data, and that data would push the results beyond their
      * limit.
      *
-     * @param size the size of the results so far
+     * @param resultBytesSoFar the size of the results so far
      */
-    private boolean hasSpaceForResult(PlannedStep planned, int size) {
-        long returned = oldValueBytesMax(planned);
+    private boolean hasSpaceForResult(PlannedStep planned, int resultBytesSoFar) {
+        long oldValueBytes = oldValueBytesMax(planned);
         CommandSpec carried = planned.effective();
         boolean onlyWrites = carried.writes() && !carried.returnsData();
-        boolean returnsData = returned > 0 || (planned.command().spec().returnsData() && !onlyWrites);
-        return !returnsData || size + returned <= RESULTS_BYTES_MAX;
+        boolean returnsData = oldValueBytes > 0 || (planned.command().spec().returnsData() && !onlyWrites);
+        return !returnsData || resultBytesSoFar + oldValueBytes <= RESULTS_BYTES_MAX;
     }
 
     /** Returns an upper bound for the JSON size of the old values that a string write such as GETDEL returns. */
@@ -476,20 +483,20 @@ final class TransactionHandlers {
     }
 
     /** Validates a command before its execution: its name, its permissions and, for a mapped command, its fields. */
-    private PlannedStep plan(Step step, boolean isFirstAccessCheck) {
+    private PlannedStep validateAndPlan(Step step, boolean isFirstAccessCheck) {
         CommandRegistry.Entry command = executor.registry().find(step.command());
         if (command == null) {
             throw executor.registry().unknownCommandError(step.command());
         }
         CommandSpec spec = command.spec();
-        boolean hasKeyArguments =
-                spec.domain() == PermissionDomain.KV && !spec.names().isEmpty();
+        boolean hasKeyArguments = spec.domain() == PermissionDomain.KV
+                && !spec.resourceArguments().isEmpty();
         boolean isPassThrough = RespBridgeHandlers.PASS_THROUGH_COMMANDS.contains(spec);
         // Allow only key commands, pass-through Redis commands, and commands that support idempotency sessions.
         // Transactions cannot nest.
-        if (!(hasKeyArguments || isPassThrough || spec.retry() == RetrySafety.IN_SESSION)
+        if (!(hasKeyArguments || isPassThrough || spec.retrySafety() == RetrySafety.IN_SESSION)
                 || spec.name().startsWith("transaction.")) {
-            throw notInTransactions(spec.name());
+            throw notAllowedInTransactionError(spec.name());
         }
         JsonObjectReader payload = JsonObjectReader.of(step.payload());
         RespCommandMapping mapping = RespCommandMappings.find(spec.name());
@@ -498,29 +505,29 @@ final class TransactionHandlers {
             List<byte[]> arguments = bridge.passThroughArguments(payload);
             spec = RespBridgeHandlers.passThroughSpec(spec, arguments);
             if (RespBridgeHandlers.runsOutsideShards(spec)) {
-                throw notInTransactions(spec.redisName());
+                throw notAllowedInTransactionError(spec.redisName());
             }
             var _ = RespBridgeHandlers.connectionState(payload);
-            names = bridge.redis().keys(arguments);
+            names = bridge.commandBridge().keys(arguments);
         } else {
             names = mapping == null
                     ? names(spec, payload)
-                    : bridge.arguments(mapping, payload).keys();
+                    : bridge.translate(mapping, payload).keys();
         }
         if (isFirstAccessCheck) {
             executor.accessControl().check(spec, executor.currentReply());
         } else {
             executor.accessControl().recheckPermissions(spec, executor.currentReply());
         }
-        ResourceAccessFilter allowed =
+        ResourceAccessFilter accessFilter =
                 ResourceAccessFilter.of(spec, executor.currentReply().identity().permissions());
-        names.forEach(name -> allowed.require(scratch.set(name)));
+        names.forEach(name -> accessFilter.require(scratch.set(name)));
         // Halve the heap estimate, which counts two bytes per character.
-        long bytes = OpenTransactionRegistry.bytesOf(step.payload()) / 2;
-        return new PlannedStep(command, spec, payload, names, bridge.shards(names), bytes);
+        long bytes = OpenTransactionRegistry.estimateHeapBytes(step.payload()) / 2;
+        return new PlannedStep(command, spec, payload, names, bridge.shardMaskOf(names), bytes);
     }
 
-    private static SynapException notInTransactions(String name) {
+    private static SynapException notAllowedInTransactionError(String name) {
         return new SynapException(ErrorCode.NOT_SUPPORTED, "'" + name + "' cannot be part of a transaction");
     }
 
@@ -530,12 +537,13 @@ final class TransactionHandlers {
      */
     private List<byte[]> names(CommandSpec spec, JsonObjectReader payload) {
         List<byte[]> names = new ArrayList<>();
-        for (CommandSpec.Name name : spec.names()) {
+        for (CommandSpec.ResourceArgument name : spec.resourceArguments()) {
             JsonNode node = payload.find(name.argument());
             // Skip absent fields, and the name of a consumer group if the command names another resource too.
             if (node == null
                     || node.isNull()
-                    || (name.resource() == ResourceKind.GROUP && spec.names().size() > 1)) {
+                    || (name.resource() == ResourceKind.GROUP
+                            && spec.resourceArguments().size() > 1)) {
                 continue;
             }
             if (node.isObject()) {
@@ -545,7 +553,7 @@ final class TransactionHandlers {
             }
             for (JsonNode element : node.isArray() ? node : List.of(node)) {
                 JsonNode key = element.isObject() ? element.path("key") : element.isArray() ? element.path(0) : element;
-                names.add(JsonToRespTranslator.text(name.argument(), key, scratch));
+                names.add(JsonToRespTranslator.parseText(name.argument(), key, scratch));
             }
         }
         return names;

@@ -95,7 +95,7 @@ record TransactionStepCall(
     }
 
     @Override
-    public void missed() {}
+    public void markMiss() {}
 
     @Override
     public void respondAbsent(String message) {

@@ -22,18 +22,18 @@ public final class GeoDescriptors {
             .redisOnly("GEOHASH", -2, KeySpec.ONE);
     static final CommandSpec GEOSEARCH = ALL.read("geospatial.geosearch", "Returns the members in a circle or box.")
             .redisOnly("GEOSEARCH", -7, KeySpec.ONE);
-    static final CommandSpec GEOSEARCHSTORE = ALL.modify(
+    static final CommandSpec GEOSEARCHSTORE = ALL.readWrite(
                     "geospatial.geosearchstore", "Stores the members in a circle or box.")
             .redisOnly("GEOSEARCHSTORE", -8, KeySpec.TWO, DENYOOM);
-    static final CommandSpec GEORADIUS = ALL.take(
+    static final CommandSpec GEORADIUS = ALL.writeReturningData(
                     "geospatial.georadius", "Returns or stores the members around a position.")
-            .redisOnly("GEORADIUS", -6, KeySpec.ONE.storing(6), DENYOOM);
+            .redisOnly("GEORADIUS", -6, KeySpec.ONE.withStoreOptionFrom(6), DENYOOM);
     static final CommandSpec GEORADIUS_RO = ALL.read(
                     "geospatial.georadius_ro", "Returns the members around a position.")
             .redisOnly("GEORADIUS_RO", -6, KeySpec.ONE);
-    static final CommandSpec GEORADIUSBYMEMBER = ALL.take(
+    static final CommandSpec GEORADIUSBYMEMBER = ALL.writeReturningData(
                     "geospatial.georadiusbymember", "Returns or stores the members around a member.")
-            .redisOnly("GEORADIUSBYMEMBER", -5, KeySpec.ONE.storing(5), DENYOOM);
+            .redisOnly("GEORADIUSBYMEMBER", -5, KeySpec.ONE.withStoreOptionFrom(5), DENYOOM);
     static final CommandSpec GEORADIUSBYMEMBER_RO = ALL.read(
                     "geospatial.georadiusbymember_ro", "Returns the members around a member.")
             .redisOnly("GEORADIUSBYMEMBER_RO", -5, KeySpec.ONE);

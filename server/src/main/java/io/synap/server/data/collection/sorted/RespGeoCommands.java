@@ -58,14 +58,14 @@ final class RespGeoCommands {
             throw CollectionArgumentParser.syntaxError();
         }
         CollectionOperationWriter out =
-                collections.writer().put(SORTED_SET, request.key(1), request.length(1), conditions);
+                collections.writer().beginPut(SORTED_SET, request.checkedKeyAddress(1), request.length(1), conditions);
         for (int i = first; i < request.count(); i += 3) {
             double longitude = RespSortedSetCommands.parseDouble(request, i);
             double latitude = RespSortedSetCommands.parseDouble(request, i + 1);
             validatePosition(longitude, latitude);
             out.member(request.address(i + 2), request.length(i + 2)).score(Geohash.score(longitude, latitude));
         }
-        RespSortedSetCommands.replyAdded(request, out.end(), countsChanges);
+        RespSortedSetCommands.executeAddAndReply(request, out.end(), countsChanges);
     }
 
     static void validatePosition(double longitude, double latitude) {
@@ -144,7 +144,7 @@ final class RespGeoCommands {
 
     private static String formatFixed(double number, int decimals) {
         if (Double.isInfinite(number)) {
-            return DoubleTextCodec.of(number);
+            return DoubleTextCodec.format(number);
         }
         return (Math.copySign(1, number) < 0 ? "-" : "")
                 + rounded(Math.abs(number), decimals).toPlainString();

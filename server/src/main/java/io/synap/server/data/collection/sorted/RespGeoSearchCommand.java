@@ -37,13 +37,13 @@ final class RespGeoSearchCommand extends SortedResultCommand {
 
     static void execute(CollectionAccessor collections, RespCommandContext request, GeoQuery.Form form) {
         GeoQuery query;
-        request.access().begin(request.shardsOf(form.source, form.source));
+        request.access().begin(request.shardMaskOf(form.source, form.source));
         try {
             query = new GeoQuery(request, form, collections.open(request, form.source, SORTED_SET));
         } finally {
             request.access().commit();
         }
-        request.run(new RespGeoSearchCommand(collections, form, query));
+        request.runResumable(new RespGeoSearchCommand(collections, form, query));
     }
 
     @Override
@@ -68,7 +68,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
             } else if (cells.hasNext()) {
                 GeoArea.Scores cell = cells.next();
                 cellEnd = (double) cell.to();
-                hasMember = items.seek(items.countBelow((double) cell.from(), /* orEqual= */ false));
+                hasMember = items.seek(items.countBelowScore((double) cell.from(), /* orEqual= */ false));
             } else {
                 return true;
             }

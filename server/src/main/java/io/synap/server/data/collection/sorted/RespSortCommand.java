@@ -41,8 +41,8 @@ final class RespSortCommand extends SortedResultCommand {
     /** The result. Each value has a one-byte prefix, so that an empty entry can stand for a missing value. */
     private OffHeapMemberBuffer values = new OffHeapMemberBuffer();
 
-    private SortPattern by = SortPattern.ELEMENT;
-    private boolean sorts;
+    private SortPattern byPattern = SortPattern.ELEMENT;
+    private boolean shouldSort;
     private boolean alpha;
     private boolean backwards;
 
@@ -55,16 +55,18 @@ final class RespSortCommand extends SortedResultCommand {
 
     private static final class Options {
         final List<SortPattern> getPatterns = new ArrayList<>();
-        SortPattern by = SortPattern.ELEMENT;
-        boolean sorts = true;
+        SortPattern byPattern = SortPattern.ELEMENT;
+        boolean shouldSort = true;
         boolean alpha;
         boolean descending;
         long offset;
         long limit = -1;
-        int destination;
+
+        /** The argument index of the STORE key; 0 if the result is not stored. */
+        int destinationIndex;
 
         /** Parses one option, and returns the number of arguments consumed. */
-        int read(RespCommandContext request, int index, boolean mayStore) {
+        int parseOption(RespCommandContext request, int index, boolean mayStore) {
             int remaining = request.count() - index - 1;
             if (request.is(index, "ASC") || request.is(index, "DESC")) {
                 descending = request.is(index, "DESC");
@@ -80,11 +82,11 @@ final class RespSortCommand extends SortedResultCommand {
                 return 3;
             }
             if (request.is(index, "STORE") && remaining >= 1 && mayStore) {
-                destination = index + 1;
+                destinationIndex = index + 1;
             } else if (request.is(index, "BY") && remaining >= 1) {
-                by = SortPattern.parse(request, index + 1, "BY");
+                byPattern = SortPattern.parse(request, index + 1, "BY");
                 // A BY pattern without an asterisk turns sorting off.
-                sorts &= by.star() >= 0;
+                shouldSort &= byPattern.star() >= 0;
             } else if (request.is(index, "GET") && remaining >= 1) {
                 if (getPatterns.size() == PATTERNS_MAX) {
                     throw new SynapException(
@@ -99,7 +101,7 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     private RespSortCommand(CollectionAccessor collections, Options options, NativeByteString keyBuffer) {
-        super(collections, 1, 1, options.destination);
+        super(collections, 1, 1, options.destinationIndex);
         this.options = options;
         this.keyBuffer = keyBuffer;
     }
@@ -108,18 +110,18 @@ final class RespSortCommand extends SortedResultCommand {
         NativeByteString keyBuffer = new NativeByteString();
         table.add(
                 SortedSetDescriptors.SORT,
-                request ->
-                        request.run(new RespSortCommand(collections, parse(request, /* mayStore= */ true), keyBuffer)));
+                request -> request.runResumable(
+                        new RespSortCommand(collections, parse(request, /* mayStore= */ true), keyBuffer)));
         table.add(
                 SortedSetDescriptors.SORT_RO,
-                request -> request.run(
+                request -> request.runResumable(
                         new RespSortCommand(collections, parse(request, /* mayStore= */ false), keyBuffer)));
     }
 
     private static Options parse(RespCommandContext request, boolean mayStore) {
         Options options = new Options();
         for (int i = 2; i < request.count(); ) {
-            i += options.read(request, i, mayStore);
+            i += options.parseOption(request, i, mayStore);
         }
         if (options.getPatterns.isEmpty()) {
             options.getPatterns.add(SortPattern.ELEMENT);
@@ -150,31 +152,33 @@ final class RespSortCommand extends SortedResultCommand {
         boolean isSet = size > 0 && items.type() == ValueType.SET;
         // A set's iteration order is not deterministic. As in Redis, it is sorted alphabetically despite "BY nosort" if
         // the result is stored or used in a script or transaction.
-        boolean needsOrder = !options.sorts && isSet && (options.destination > 0 || request.isAtomic());
-        sorts = options.sorts || needsOrder;
-        alpha = options.alpha || needsOrder;
-        by = needsOrder ? SortPattern.ELEMENT : options.by;
-        backwards = !sorts && options.descending && !isSet;
+        boolean needsDeterministicOrder =
+                !options.shouldSort && isSet && (options.destinationIndex > 0 || request.isAtomic());
+        shouldSort = options.shouldSort || needsDeterministicOrder;
+        alpha = options.alpha || needsDeterministicOrder;
+        byPattern = needsDeterministicOrder ? SortPattern.ELEMENT : options.byPattern;
+        backwards = !shouldSort && options.descending && !isSet;
         long skipped = Math.clamp(options.offset, 0, size);
         rowCount = options.limit < 0 ? size - skipped : Math.min(options.limit, size - skipped);
-        if (options.destination > 0) {
+        if (options.destinationIndex > 0) {
             checkStoreSize(request, rowCount * options.getPatterns.size());
         }
         values.close();
         // Sorting needs all elements and applies LIMIT afterwards. Without sorting, only the LIMIT range is read.
-        firstRow = sorts ? skipped : 0;
-        remainingElements = sorts ? size : rowCount;
+        firstRow = shouldSort ? skipped : 0;
+        remainingElements = shouldSort ? size : rowCount;
         if (remainingElements > 0) {
-            var _ = items.seek(sorts ? 0 : backwards ? size - 1 - skipped : skipped);
+            var _ = items.seek(shouldSort ? 0 : backwards ? size - 1 - skipped : skipped);
         }
     }
 
+    /** Reads one time slice of source elements. Returns true when all are read. */
     @Override
     boolean collect(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
         for (int i = 0; i < ITEMS_PER_STEP && remainingElements > 0; i++, remainingElements--) {
-            if (sorts) {
-                by.lookUp(collections, request, items.member(), items.memberLength(), keyBuffer, weightConsumer);
+            if (shouldSort) {
+                byPattern.lookUp(collections, request, items.member(), items.memberLength(), keyBuffer, weightConsumer);
             } else {
                 rows.add(items, 0);
             }
@@ -184,11 +188,11 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     /** Adds the current element with its weight. A missing weight counts as 0, or with ALPHA sorts before all texts. */
-    private void addWeighted(long weight, int length) {
+    private void addWeighted(long weightAddress, int length) {
         CollectionCursor items = sources.getFirst();
-        double score = alpha ? alphaSortKey(weight, length) : parseWeight(weight, length);
+        double score = alpha ? alphaSortKey(weightAddress, length) : parseWeight(weightAddress, length);
         if (rows.mayBeInTopK(firstRow + rowCount, score, options.descending)) {
-            rows.add(items, score, weight, alpha && !by.isElement() ? Math.max(0, length) : 0);
+            rows.add(items, score, weightAddress, alpha && !byPattern.isElement() ? Math.max(0, length) : 0);
         }
     }
 
@@ -196,30 +200,31 @@ final class RespSortCommand extends SortedResultCommand {
      * Packs the first bytes of a text into a number with the same order, so that most ALPHA comparisons need not read
      * the text; -1 for a missing value.
      */
-    private static double alphaSortKey(long text, int length) {
+    private static double alphaSortKey(long textAddress, int length) {
         long prefix = 0;
         for (int i = 0; i < PREFIX_BYTES; i++) {
-            prefix = prefix << Byte.SIZE | (i < length ? RawMemory.getUnsignedByte(text + i) : 0);
+            prefix = prefix << Byte.SIZE | (i < length ? RawMemory.getUnsignedByte(textAddress + i) : 0);
         }
         return length < 0 ? -1 : (double) prefix;
     }
 
-    private static double parseWeight(long weight, int length) {
-        double score = length < 0 ? 0 : DoubleTextCodec.parseLeniently(weight, length);
+    private static double parseWeight(long weightAddress, int length) {
+        double score = length < 0 ? 0 : DoubleTextCodec.parseLeniently(weightAddress, length);
         // Only a literal infinity is accepted, not a number that overflows.
-        if (Double.isNaN(Double.isInfinite(score) ? DoubleTextCodec.parse(weight, length) : score)) {
+        if (Double.isNaN(Double.isInfinite(score) ? DoubleTextCodec.parse(weightAddress, length) : score)) {
             throw CollectionArgumentParser.error("One or more scores can't be converted into double");
         }
         return score;
     }
 
+    /** Runs one time slice of sorting, and then of the GET lookups. Returns true when both are complete. */
     @Override
     boolean sort(RespCommandContext request) {
         // With ALPHA and BY, a row's score is only a prefix of its weight, so ties compare the full weight, which is
         // stored as the row's detail.
         SortBuffer.TieBreak ties =
-                alpha && !by.isElement() ? SortBuffer.TieBreak.BY_DETAIL : SortBuffer.TieBreak.BY_MEMBER;
-        if (!(sorts ? rows.sortStep(ties, options.descending) : rows.indexStep())) {
+                alpha && !byPattern.isElement() ? SortBuffer.TieBreak.BY_DETAIL : SortBuffer.TieBreak.BY_MEMBER;
+        if (!(shouldSort ? rows.sortStep(ties, options.descending) : rows.indexStep())) {
             return false;
         }
         // The rows are in order. Resolve the GET patterns; the number of values so far identifies the next row and
@@ -234,15 +239,15 @@ final class RespSortCommand extends SortedResultCommand {
         return values.size() == rowCount * valuesPerRow;
     }
 
-    private void appendValue(long value, int length) {
-        RawMemory.copy(value, values.append(length + 1) + 1, Math.max(0, length));
+    private void appendValue(long valueAddress, int length) {
+        RawMemory.copy(valueAddress, values.append(length + 1) + 1, Math.max(0, length));
     }
 
     @Override
     void store(RespCommandContext request) {
-        LongSupplier stored = values.iterator();
+        LongSupplier valueIterator = values.iterator();
         store(request, ValueType.LIST, KeyspaceEventType.SORTSTORE, values.size(), out -> {
-            long value = stored.getAsLong();
+            long value = valueIterator.getAsLong();
             out.member(value + 1, Math.max(0, OffHeapMemberBuffer.length(value) - 1));
         });
     }
@@ -251,9 +256,9 @@ final class RespSortCommand extends SortedResultCommand {
     protected void finish(RespCommandContext request) {
         request.reply().array(values.size());
         // The reply takes ownership of the buffer, so close() must not free it.
-        OffHeapMemberBuffer replied = values;
+        OffHeapMemberBuffer replyValues = values;
         values = new OffHeapMemberBuffer();
-        replied.replyAndClose(request, (reply, value, length) -> {
+        replyValues.replyAndClose(request, (reply, value, length) -> {
             if (length == 0) {
                 reply.nullBulk();
             } else {

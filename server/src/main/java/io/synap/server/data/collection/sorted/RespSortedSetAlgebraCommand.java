@@ -117,7 +117,8 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         if (count >= request.count() - index) {
             throw CollectionArgumentParser.syntaxError();
         }
-        request.run(new RespSortedSetAlgebraCommand(collections, kind, outputMode, index + 1, index + (int) count));
+        request.runResumable(
+                new RespSortedSetAlgebraCommand(collections, kind, outputMode, index + 1, index + (int) count));
     }
 
     @Override

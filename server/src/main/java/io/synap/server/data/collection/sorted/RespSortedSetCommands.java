@@ -39,9 +39,9 @@ public final class RespSortedSetCommands {
     };
 
     /** ZSCAN returns scores as bulk strings, even in RESP3. */
-    private static final CollectionItemWriter MEMBER_AND_TEXT = (item, reply) -> {
+    private static final CollectionItemWriter MEMBER_AND_SCORE_TEXT = (item, reply) -> {
         CollectionItemWriter.MEMBER.write(item, reply);
-        reply.bulk(DoubleTextCodec.of(item.score()));
+        reply.bulk(DoubleTextCodec.format(item.score()));
     };
 
     // The ZADD options that are not passed to the operation: CH and INCR.
@@ -73,9 +73,9 @@ public final class RespSortedSetCommands {
                 SortedSetDescriptors.ZCARD,
                 request -> request.reply().integer(read(request).size()));
         lockingTable.add(SortedSetDescriptors.ZSCORE, request -> replyScore(request, read(request), 2));
-        lockingTable.add(SortedSetDescriptors.ZMSCORE, this::scores);
-        lockingTable.add(SortedSetDescriptors.ZRANK, request -> rank(request, /* reversed= */ false));
-        lockingTable.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, /* reversed= */ true));
+        lockingTable.add(SortedSetDescriptors.ZMSCORE, this::replyScores);
+        lockingTable.add(SortedSetDescriptors.ZRANK, request -> replyRank(request, /* reversed= */ false));
+        lockingTable.add(SortedSetDescriptors.ZREVRANK, request -> replyRank(request, /* reversed= */ true));
         lockingTable.add(
                 SortedSetDescriptors.ZRANDMEMBER,
                 request -> RespRandomMemberCommand.execute(
@@ -83,11 +83,11 @@ public final class RespSortedSetCommands {
         lockingTable.add(
                 SortedSetDescriptors.ZSCAN,
                 request -> RespCollectionScanCommand.execute(
-                        collections, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT));
+                        collections, request, SORTED_SET, "NOSCORES", MEMBER_AND_SCORE_TEXT));
         lockingTable.add(SortedSetDescriptors.ZPOPMIN, request -> pop(request, /* lowest= */ true));
         lockingTable.add(SortedSetDescriptors.ZPOPMAX, request -> pop(request, /* lowest= */ false));
-        table.add(SortedSetDescriptors.BZPOPMIN, request -> popOrWait(request, /* lowest= */ true));
-        table.add(SortedSetDescriptors.BZPOPMAX, request -> popOrWait(request, /* lowest= */ false));
+        table.add(SortedSetDescriptors.BZPOPMIN, request -> blockingPop(request, /* lowest= */ true));
+        table.add(SortedSetDescriptors.BZPOPMAX, request -> blockingPop(request, /* lowest= */ false));
         table.add(SortedSetDescriptors.ZMPOP, request -> multiPop(request, /* isBlocking= */ false));
         table.add(SortedSetDescriptors.BZMPOP, request -> multiPop(request, /* isBlocking= */ true));
     }
@@ -112,29 +112,30 @@ public final class RespSortedSetCommands {
 
     private void add(RespCommandContext request, int impliedOptions) {
         int options = impliedOptions;
-        int first = 2;
-        for (; first < request.count() && parseOption(request, first) != 0; first++) {
-            options |= parseOption(request, first);
+        int firstScoreIndex = 2;
+        for (; firstScoreIndex < request.count() && parseOption(request, firstScoreIndex) != 0; firstScoreIndex++) {
+            options |= parseOption(request, firstScoreIndex);
         }
-        validateOptions(options, request.count() - first);
+        validateOptions(options, request.count() - firstScoreIndex);
         if ((options & INCR_OPTION) != 0) {
-            increment(request, options, first);
+            increment(request, options, firstScoreIndex);
             return;
         }
-        CollectionOperationWriter out =
-                collections.writer().put(SORTED_SET, request.key(1), request.length(1), options & ~CH_OPTION);
-        for (int i = first; i < request.count(); i += 2) {
+        CollectionOperationWriter out = collections
+                .writer()
+                .beginPut(SORTED_SET, request.checkedKeyAddress(1), request.length(1), options & ~CH_OPTION);
+        for (int i = firstScoreIndex; i < request.count(); i += 2) {
             out.member(request.address(i + 1), request.length(i + 1)).score(normalizeScore(parseDouble(request, i)));
         }
-        replyAdded(request, out.end(), (options & CH_OPTION) != 0);
+        executeAddAndReply(request, out.end(), (options & CH_OPTION) != 0);
     }
 
     /** Executes the operation of ZADD or GEOADD, and writes the reply. */
-    static void replyAdded(RespCommandContext request, long operation, boolean countsChanges) {
+    static void executeAddAndReply(RespCommandContext request, long operation, boolean includesUpdated) {
         OperationOutcome outcome = CollectionAccessor.write(request, KeyspaceEventType.ZADD, operation);
         request.reply()
-                .integer(
-                        outcome.number() + (countsChanges ? outcome.itemNumber(CollectionOperationWriter.CHANGED) : 0));
+                .integer(outcome.number()
+                        + (includesUpdated ? outcome.itemNumber(CollectionOperationWriter.CHANGED) : 0));
     }
 
     /** Returns the flag of the ZADD option at an argument index, or 0 if the argument is not an option. */
@@ -154,8 +155,8 @@ public final class RespSortedSetCommands {
                 | (request.is(index, "INCR") ? INCR_OPTION : 0);
     }
 
-    private static void validateOptions(int options, int arguments) {
-        if (arguments == 0 || arguments % 2 != 0) {
+    private static void validateOptions(int options, int argumentCount) {
+        if (argumentCount == 0 || argumentCount % 2 != 0) {
             throw CollectionArgumentParser.syntaxError();
         }
         if (Integer.bitCount(options & (IF_ABSENT | IF_PRESENT)) > 1) {
@@ -164,7 +165,7 @@ public final class RespSortedSetCommands {
         if (Integer.bitCount(options & (IF_ABSENT | IF_GREATER | IF_LESS)) > 1) {
             throw CollectionArgumentParser.error("GT, LT, and/or NX options at the same time are not compatible");
         }
-        if ((options & INCR_OPTION) != 0 && arguments > 2) {
+        if ((options & INCR_OPTION) != 0 && argumentCount > 2) {
             throw CollectionArgumentParser.error("INCR option supports a single increment-element pair");
         }
     }
@@ -175,7 +176,7 @@ public final class RespSortedSetCommands {
         int length = request.length(scoreIndex + 1);
         // The reply reveals the score, so the command needs read permission.
         request.requireReadable(request.argument(1));
-        request.access().begin(request.shardsOf(1, 1));
+        request.access().begin(request.shardMaskOf(1, 1));
         try {
             CollectionCursor items = collections.open(request, 1, SORTED_SET);
             boolean exists = items.find(member, length);
@@ -191,7 +192,8 @@ public final class RespSortedSetCommands {
             if (Double.isNaN(score)) {
                 throw CollectionArgumentParser.error("resulting score is not a number (NaN)");
             }
-            CollectionOperationWriter out = collections.writer().put(SORTED_SET, request.key(1), request.length(1), 0);
+            CollectionOperationWriter out =
+                    collections.writer().beginPut(SORTED_SET, request.checkedKeyAddress(1), request.length(1), 0);
             var _ = CollectionAccessor.write(
                     request,
                     KeyspaceEventType.ZINCR,
@@ -202,7 +204,7 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void scores(RespCommandContext request) {
+    private void replyScores(RespCommandContext request) {
         CollectionCursor items = read(request);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
@@ -218,7 +220,7 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void rank(RespCommandContext request, boolean reversed) {
+    private void replyRank(RespCommandContext request, boolean reversed) {
         if (request.count() > 4) {
             throw request.arityError();
         }
@@ -228,24 +230,24 @@ public final class RespSortedSetCommands {
         }
         RespReplyEncoder reply = request.reply();
         CollectionCursor items = read(request);
-        long rank = items.rankOf(request.address(2), request.length(2));
-        long replyRank = reversed ? items.size() - 1 - rank : rank;
+        long rank = items.seekToMember(request.address(2), request.length(2));
+        long directedRank = reversed ? items.size() - 1 - rank : rank;
         if (rank < 0 && withScore) {
             reply.nullArray();
         } else if (rank < 0) {
             reply.nullBulk();
         } else if (withScore) {
             reply.array(2);
-            reply.integer(replyRank);
+            reply.integer(directedRank);
             reply.doubleValue(items.score());
         } else {
-            reply.integer(replyRank);
+            reply.integer(directedRank);
         }
     }
 
     /** Begins a list of members, and returns the format of each. With their scores they are pairs in RESP3, and flat in RESP2. */
-    static CollectionItemWriter beginList(RespReplyEncoder reply, long members, boolean withScores) {
-        reply.array(Math.toIntExact(withScores && !reply.isResp3() ? 2 * members : members));
+    static CollectionItemWriter beginList(RespReplyEncoder reply, long memberCount, boolean withScores) {
+        reply.array(Math.toIntExact(withScores && !reply.isResp3() ? 2 * memberCount : memberCount));
         return !withScores ? CollectionItemWriter.MEMBER : reply.isResp3() ? PAIR : MEMBER_AND_SCORE;
     }
 
@@ -264,15 +266,15 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void popOrWait(RespCommandContext request, boolean lowest) {
-        int last = request.count() - 1;
+    private void blockingPop(RespCommandContext request, boolean lowest) {
+        int timeoutIndex = request.count() - 1;
         MultiKeyPop.execute(
                 collections,
                 request,
                 SORTED_SET,
                 1,
-                last - 1,
-                CollectionArgumentParser.timeoutMillis(request, last),
+                timeoutIndex - 1,
+                CollectionArgumentParser.timeoutMillis(request, timeoutIndex),
                 (keyIndex, items) -> {
                     MultiKeyPop.beginReply(request, 3, keyIndex);
                     popAndReply(request, keyIndex, items, 1, lowest, MEMBER_AND_SCORE);
@@ -308,8 +310,9 @@ public final class RespSortedSetCommands {
             long size = items.size();
             RangeReplyWriter.reply(request, items, lowest ? 0 : size - 1, count, !lowest, itemWriter);
             request.reserveReply();
-            CollectionOperationWriter out =
-                    collections.writer().removeRanges(SORTED_SET, request.key(keyIndex), request.length(keyIndex));
+            CollectionOperationWriter out = collections
+                    .writer()
+                    .beginRemoveRanges(SORTED_SET, request.checkedKeyAddress(keyIndex), request.length(keyIndex));
             out.range(lowest ? 0 : size - count, count);
             var _ = CollectionAccessor.write(
                     request, lowest ? KeyspaceEventType.ZPOPMIN : KeyspaceEventType.ZPOPMAX, out.end());

@@ -46,7 +46,7 @@ final class RespSortedSetRangeCommands {
                 request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX));
         table.add(
                 SortedSetDescriptors.ZRANGESTORE,
-                request -> request.run(new RespRangeStoreCommand(collections, request)));
+                request -> request.runResumable(new RespRangeStoreCommand(collections, request)));
     }
 
     private void range(RespCommandContext request, @Nullable Unit unit, boolean reversed) {
@@ -67,7 +67,7 @@ final class RespSortedSetRangeCommands {
         query.select(request, collections.open(request, 1, SORTED_SET));
         if (query.count() > 0) {
             CollectionOperationWriter out =
-                    collections.writer().removeRanges(SORTED_SET, request.key(1), request.length(1));
+                    collections.writer().beginRemoveRanges(SORTED_SET, request.checkedKeyAddress(1), request.length(1));
             var _ = CollectionAccessor.write(
                     request, event, out.range(query.first(), query.count()).end());
         }

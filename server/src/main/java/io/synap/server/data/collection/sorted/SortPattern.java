@@ -58,7 +58,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
                 && close > open + 1
                 && close < star
                 && HashSlots.slotOf(request.address(argument), star)
-                        == HashSlots.slotOf(request.key(1), request.length(1));
+                        == HashSlots.slotOf(request.checkedKeyAddress(1), request.length(1));
     }
 
     /**

@@ -90,7 +90,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
 
     /** The type of a key whose shard the shard transaction holds; an absent key counts as a sorted set. */
     static ValueType typeOf(RespCommandContext request, int key) {
-        long entry = request.access().findLocked(request.key(key), request.length(key));
+        long entry = request.access().findLocked(request.checkedKeyAddress(key), request.length(key));
         return entry == 0 ? SORTED_SET : KeyValueEntry.type(entry);
     }
 
@@ -117,7 +117,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
             }
         };
         if (count > UNSTREAMED_ROWS_MAX) {
-            request.stream(elements);
+            request.streamReplyElements(elements);
         } else {
             elements.writeAll(request.reply());
         }

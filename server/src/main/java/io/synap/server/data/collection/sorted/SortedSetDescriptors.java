@@ -19,16 +19,16 @@ import io.synap.protocol.command.KeySpec;
  */
 public final class SortedSetDescriptors {
     /** Argument 1 is numkeys, and the source keys follow it. */
-    private static final KeySpec SOURCE_KEYS = KeySpec.NONE.counted(1);
+    private static final KeySpec SOURCE_KEYS = KeySpec.NONE.withNumKeysAt(1);
 
     /** Argument 1 is the destination key, argument 2 is numkeys, and the source keys follow it. */
-    private static final KeySpec DESTINATION_AND_SOURCE_KEYS = KeySpec.ONE.counted(2);
+    private static final KeySpec DESTINATION_AND_SOURCE_KEYS = KeySpec.ONE.withNumKeysAt(2);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SORTED_SET);
 
     static final CommandSpec ZADD = ALL.write("sortedset.zadd", "Adds members, or changes their scores.")
             .redisOnly("ZADD", -4, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec ZINCRBY = ALL.modify("sortedset.zincrby", "Adds to the score of a member.")
+    static final CommandSpec ZINCRBY = ALL.readWrite("sortedset.zincrby", "Adds to the score of a member.")
             .redisOnly("ZINCRBY", 4, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec ZREM =
             ALL.write("sortedset.zrem", "Removes members.").redisOnly("ZREM", -3, KeySpec.ONE, FAST);
@@ -69,7 +69,7 @@ public final class SortedSetDescriptors {
     static final CommandSpec ZREVRANGEBYLEX = ALL.read(
                     "sortedset.zrevrangebylex", "Returns the members between two strings, from the last.")
             .redisOnly("ZREVRANGEBYLEX", -4, KeySpec.ONE);
-    static final CommandSpec ZRANGESTORE = ALL.modify(
+    static final CommandSpec ZRANGESTORE = ALL.readWrite(
                     "sortedset.zrangestore", "Stores a range of members under another key.")
             .redisOnly("ZRANGESTORE", -5, KeySpec.TWO, DENYOOM);
     static final CommandSpec ZREMRANGEBYRANK = ALL.write(
@@ -81,24 +81,24 @@ public final class SortedSetDescriptors {
     static final CommandSpec ZREMRANGEBYLEX = ALL.write(
                     "sortedset.zremrangebylex", "Removes the members between two strings.")
             .redisOnly("ZREMRANGEBYLEX", 4, KeySpec.ONE);
-    static final CommandSpec ZPOPMIN = ALL.take(
+    static final CommandSpec ZPOPMIN = ALL.writeReturningData(
                     "sortedset.zpopmin", "Removes and returns the members with the lowest scores.")
             .redisOnly("ZPOPMIN", -2, KeySpec.ONE, FAST);
-    static final CommandSpec ZPOPMAX = ALL.take(
+    static final CommandSpec ZPOPMAX = ALL.writeReturningData(
                     "sortedset.zpopmax", "Removes and returns the members with the highest scores.")
             .redisOnly("ZPOPMAX", -2, KeySpec.ONE, FAST);
-    static final CommandSpec ZMPOP = ALL.take(
+    static final CommandSpec ZMPOP = ALL.writeReturningData(
                     "sortedset.zmpop", "Removes and returns members of the first sorted set that exists.")
-            .redisOnly("ZMPOP", -4, KeySpec.NONE.counted(1));
-    static final CommandSpec BZPOPMIN = ALL.take(
+            .redisOnly("ZMPOP", -4, KeySpec.NONE.withNumKeysAt(1));
+    static final CommandSpec BZPOPMIN = ALL.writeReturningData(
                     "sortedset.zbpopmin", "Waits for a member, and removes and returns the one with the lowest score.")
             .redisOnly("BZPOPMIN", -3, KeySpec.ALL_BUT_LAST, BLOCKING, FAST);
-    static final CommandSpec BZPOPMAX = ALL.take(
+    static final CommandSpec BZPOPMAX = ALL.writeReturningData(
                     "sortedset.zbpopmax", "Waits for a member, and removes and returns the one with the highest score.")
             .redisOnly("BZPOPMAX", -3, KeySpec.ALL_BUT_LAST, BLOCKING, FAST);
-    static final CommandSpec BZMPOP = ALL.take(
+    static final CommandSpec BZMPOP = ALL.writeReturningData(
                     "sortedset.zbmpop", "Waits for one of several sorted sets, and removes and returns members of it.")
-            .redisOnly("BZMPOP", -5, KeySpec.NONE.counted(2), BLOCKING);
+            .redisOnly("BZMPOP", -5, KeySpec.NONE.withNumKeysAt(2), BLOCKING);
     static final CommandSpec ZUNION = ALL.read(
                     "sortedset.zunion", "Returns the members that are in any of several keys.")
             .redisOnly("ZUNION", -3, SOURCE_KEYS);
@@ -111,20 +111,20 @@ public final class SortedSetDescriptors {
     static final CommandSpec ZINTERCARD = ALL.read(
                     "sortedset.zintercard", "Counts the members that are in all of several keys.")
             .redisOnly("ZINTERCARD", -3, SOURCE_KEYS);
-    static final CommandSpec ZUNIONSTORE = ALL.modify(
+    static final CommandSpec ZUNIONSTORE = ALL.readWrite(
                     "sortedset.zunionstore", "Stores the members that are in any of several keys.")
             .redisOnly("ZUNIONSTORE", -4, DESTINATION_AND_SOURCE_KEYS, DENYOOM);
-    static final CommandSpec ZINTERSTORE = ALL.modify(
+    static final CommandSpec ZINTERSTORE = ALL.readWrite(
                     "sortedset.zinterstore", "Stores the members that are in all of several keys.")
             .redisOnly("ZINTERSTORE", -4, DESTINATION_AND_SOURCE_KEYS, DENYOOM);
-    static final CommandSpec ZDIFFSTORE = ALL.modify(
+    static final CommandSpec ZDIFFSTORE = ALL.readWrite(
                     "sortedset.zdiffstore", "Stores the members that are only in the first of several keys.")
             .redisOnly("ZDIFFSTORE", -4, DESTINATION_AND_SOURCE_KEYS, DENYOOM);
-    static final CommandSpec SORT = ALL.in(CommandFamily.KEY)
-            .take("key.sort", "Sorts a list, set or sorted set, and returns or stores the result.")
-            .redisOnly("SORT", -2, KeySpec.ONE.storing(2), DENYOOM)
+    static final CommandSpec SORT = ALL.withFamily(CommandFamily.KEY)
+            .writeReturningData("key.sort", "Sorts a list, set or sorted set, and returns or stores the result.")
+            .redisOnly("SORT", -2, KeySpec.ONE.withStoreOptionFrom(2), DENYOOM)
             .with(CommandTrait.DANGEROUS);
-    static final CommandSpec SORT_RO = ALL.in(CommandFamily.KEY)
+    static final CommandSpec SORT_RO = ALL.withFamily(CommandFamily.KEY)
             .read("key.sort_ro", "Sorts a list, set or sorted set, and returns the result.")
             .redisOnly("SORT_RO", -2, KeySpec.ONE)
             .with(CommandTrait.DANGEROUS);

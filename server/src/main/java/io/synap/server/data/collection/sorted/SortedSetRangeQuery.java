@@ -149,12 +149,13 @@ final class SortedSetRangeQuery {
     private long countUpTo(
             RespCommandContext request, CollectionCursor items, int boundIndex, double score, boolean orEqual) {
         if (unit == Unit.SCORE) {
-            return items.countBelow(score, orEqual);
+            return items.countBelowScore(score, orEqual);
         }
         return switch (firstByte(request, boundIndex)) {
             case '-' -> 0;
             case '+' -> items.size();
-            default -> items.countBefore(request.address(boundIndex) + 1, request.length(boundIndex) - 1, orEqual);
+            default ->
+                items.countBeforeMember(request.address(boundIndex) + 1, request.length(boundIndex) - 1, orEqual);
         };
     }
 

@@ -173,8 +173,8 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             adapter.batch().begin(streamStore, 1, 0);
             return adapter.access()
                     .historyReader()
-                    .slice(() ->
-                            streamStore.caused(causeId.address(), causeId.length(), cause.position, 1, this::collect));
+                    .runReadSlice(() -> streamStore.findByCausationId(
+                            causeId.address(), causeId.length(), cause.position, 1, this::collect));
         } finally {
             adapter.access().close();
         }

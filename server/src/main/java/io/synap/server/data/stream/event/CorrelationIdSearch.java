@@ -139,7 +139,7 @@ public final class CorrelationIdSearch {
                 if (shardIsRemote && shard == startShard) {
                     // The page starts at a shard of another shard group. This throws, so that the request is routed
                     // there.
-                    adapter.access().ensureServed(1L << shard);
+                    adapter.access().requireShardsServed(1L << shard);
                 } else if (shardIsRemote || isFull() || shard > lastShard) {
                     end(out);
                     return true;
@@ -189,7 +189,7 @@ public final class CorrelationIdSearch {
                 matchedRooms.clear();
                 return adapter.access()
                         .historyReader()
-                        .slice(() -> streamStore.correlated(
+                        .runReadSlice(() -> streamStore.findByCorrelationId(
                                 correlationIdBuffer.address(),
                                 correlationIdBuffer.length(),
                                 position,

@@ -36,7 +36,7 @@ public final class EventCorrelationHandlers {
             throw JsonObjectReader.invalid("'correlation_id' is missing");
         }
         correlationSearch.searchAllRooms(
-                call, correlation, query.textOrNull(CommonCommandFields.CURSOR), adapter.limit(query));
+                call, correlation, query.textOrNull(CommonCommandFields.CURSOR), adapter.pageLimit(query));
     }
 
     private void descendants(CommandCall call) {
@@ -52,7 +52,7 @@ public final class EventCorrelationHandlers {
                 call.accessFilter(),
                 event,
                 query.textOrNull(CommonCommandFields.CURSOR),
-                adapter.limit(query));
+                adapter.pageLimit(query));
         var _ = ListPagination.begin(call);
         if (!search.write(call.out())) {
             call.defer(search);

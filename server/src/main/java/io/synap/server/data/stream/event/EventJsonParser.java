@@ -84,7 +84,7 @@ public final class EventJsonParser {
             return;
         }
         JsonNode headersNode =
-                hasHeaders ? event.any(StreamDescriptors.HEADERS) : JsonNodeFactory.instance.objectNode();
+                hasHeaders ? event.requireNode(StreamDescriptors.HEADERS) : JsonNodeFactory.instance.objectNode();
         if (!(headersNode instanceof ObjectNode headers)) {
             throw JsonObjectReader.invalid("field 'headers' must be an object");
         }
@@ -110,7 +110,7 @@ public final class EventJsonParser {
     }
 
     private void addTextIfPresent(int code, JsonObjectReader event, String field) {
-        if (event.textIfPresent(field, value)) {
+        if (event.copyTextIfPresent(field, value)) {
             addBufferedValue(code);
         }
     }
@@ -155,7 +155,7 @@ public final class EventJsonParser {
             if (!holder.has(field)) {
                 continue;
             }
-            JsonNode content = holder.any(field);
+            JsonNode content = holder.requireNode(field);
             if (content.isContainerNode()) {
                 throw JsonObjectReader.invalid("field '" + field + "' must be a string");
             }

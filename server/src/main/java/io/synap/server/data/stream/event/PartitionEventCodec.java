@@ -80,7 +80,7 @@ public final class PartitionEventCodec {
                         adapter,
                         new StreamPageStart.Offset(from),
                         /* reverse= */ false,
-                        Math.min(adapter.limit(call.arguments()), PAGE_EVENTS_MAX),
+                        Math.min(adapter.pageLimit(call.arguments()), PAGE_EVENTS_MAX),
                         eventWriter,
                         out -> begin(out, partition),
                         (out, next, more) -> out.endArray()
@@ -96,7 +96,7 @@ public final class PartitionEventCodec {
     public void page(CommandCall call, Partition partition) {
         adapter.room.set(partition.room());
         RequestParameters query = call.arguments();
-        int limit = Math.min(adapter.limit(query), PAGE_EVENTS_MAX);
+        int limit = Math.min(adapter.pageLimit(query), PAGE_EVENTS_MAX);
         new StreamPageLongPoll(
                         adapter,
                         StreamEventHandlers.start(query, /* reverse= */ false).inNodeTime(adapter.access()),

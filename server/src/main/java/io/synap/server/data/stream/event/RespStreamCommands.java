@@ -47,9 +47,9 @@ public final class RespStreamCommands {
     private final OperationResultSink idRecorder = this::recordId;
 
     /** The millisecond part of the ID that the last XADD assigned, captured by {@link #idRecorder}. */
-    private long addedMillis;
+    private long addedIdMillis;
 
-    private long addedSequence;
+    private long addedIdSequence;
 
     public RespStreamCommands(StreamService streamService, RespStreamReader reader) {
         this.streamService = streamService;
@@ -57,19 +57,19 @@ public final class RespStreamCommands {
     }
 
     public void register(RespCommandTable table) {
-        table.add(StreamDescriptors.PUBLISH, this::add);
-        table.add(StreamDescriptors.XLEN, this::length);
-        table.add(StreamDescriptors.XRANGE, call -> range(call, /* reverse= */ false));
-        table.add(StreamDescriptors.XREVRANGE, call -> range(call, /* reverse= */ true));
-        table.add(StreamDescriptors.XDEL, this::remove);
-        table.add(StreamDescriptors.XTRIM, this::trim);
-        table.add(StreamDescriptors.XSETID, this::setId);
+        table.add(StreamDescriptors.PUBLISH, this::xadd);
+        table.add(StreamDescriptors.XLEN, this::xlen);
+        table.add(StreamDescriptors.XRANGE, call -> xrange(call, /* reverse= */ false));
+        table.add(StreamDescriptors.XREVRANGE, call -> xrange(call, /* reverse= */ true));
+        table.add(StreamDescriptors.XDEL, this::xdel);
+        table.add(StreamDescriptors.XTRIM, this::xtrim);
+        table.add(StreamDescriptors.XSETID, this::xsetid);
     }
 
-    private void add(RespCommandContext call) {
+    private void xadd(RespCommandContext call) {
         int idIndex = options.read(call, /* isXadd= */ true);
-        int fields = call.count() - idIndex - 1;
-        if (fields < 2 || fields % 2 != 0) {
+        int fieldArgumentCount = call.count() - idIndex - 1;
+        if (fieldArgumentCount < 2 || fieldArgumentCount % 2 != 0) {
             throw call.arityError();
         }
         if (options.hasId && options.id.kind() == EventId.Kind.EXPLICIT && options.id.isZero()) {
@@ -87,11 +87,11 @@ public final class RespStreamCommands {
         }
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             // Throws WRONG_TYPE if the name belongs to a key.
-            var _ = reader.exists(call.nameAt(1));
+            var _ = reader.exists(call.checkedName(1));
             call.recordMiss();
             call.reply().nullBulk();
         } else if (!call.replyIfRejected(outcome)) {
-            RespStreamEntryWriter.writeId(call.reply(), addedMillis, addedSequence);
+            RespStreamEntryWriter.writeId(call.reply(), addedIdMillis, addedIdSequence);
         }
     }
 
@@ -100,21 +100,21 @@ public final class RespStreamCommands {
      * ROOM_NOT_FOUND, which is why the room's existence is checked explicitly.
      */
     private void dryRunAdd(RespCommandContext call, int idIndex) {
-        encode(call, idIndex, /* create= */ false);
-        if (!options.existingOnly && !reader.exists(call.nameAt(1))) {
+        encodeAppend(call, idIndex, /* create= */ false);
+        if (!options.existingOnly && !reader.exists(call.checkedName(1))) {
             var _ = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, /* create= */ true));
         }
         call.reply().nullBulk();
     }
 
     private OperationOutcome append(RespCommandContext call, int idIndex, boolean create) {
-        encode(call, idIndex, create);
+        encodeAppend(call, idIndex, create);
         return streamService.append(idRecorder);
     }
 
-    private void encode(RespCommandContext call, int idIndex, boolean create) {
-        streamService.beginAppend(call.nameAt(1), create);
-        if (options.trims() && admitTrim(call, options.trim())) {
+    private void encodeAppend(RespCommandContext call, int idIndex, boolean create) {
+        streamService.beginAppend(call.checkedName(1), create);
+        if (options.trims() && mayTrimOrThrow(call, options.trim())) {
             streamService.withTrim(options.trim());
         }
         if (options.hasId) {
@@ -134,19 +134,19 @@ public final class RespStreamCommands {
      *
      * @throws RestrictionException if the trim could remove such events, and nothing has changed yet
      */
-    private boolean admitTrim(RespCommandContext call, Trim trim) {
-        if (!call.access().transaction().hasRefusedRead(call.nameAt(1))) {
+    private boolean mayTrimOrThrow(RespCommandContext call, Trim trim) {
+        if (!call.access().transaction().hasRefusedRead(call.checkedName(1))) {
             return true;
         }
         try {
-            StreamRoom room = streamService.open(call.nameAt(1));
+            StreamRoom room = streamService.lockAndFindRoom(call.checkedName(1));
             RoomConsumerGroups groups = room == null ? null : room.groups();
             if (groups == null) {
                 return true;
             }
             for (SharedConsumerGroup group : groups.all()) {
                 if (canRemoveUndelivered(trim, group)) {
-                    if (call.access().transaction().followsWrite()) {
+                    if (call.access().transaction().hasEarlierCommandWritten()) {
                         return false;
                     }
                     TransactionDryRun dryRun = call.access().transaction().dryRun();
@@ -161,7 +161,7 @@ public final class RespStreamCommands {
             }
             return true;
         } finally {
-            streamService.close();
+            streamService.unlock();
         }
     }
 
@@ -178,12 +178,12 @@ public final class RespStreamCommands {
     }
 
     private void recordId(long event) {
-        addedMillis = StoredStreamEvent.idMillis(event);
-        addedSequence = StoredStreamEvent.idNumber(event);
+        addedIdMillis = StoredStreamEvent.idMillis(event);
+        addedIdSequence = StoredStreamEvent.idNumber(event);
     }
 
-    private void length(RespCommandContext call) {
-        StreamRoom room = reader.openToRead(call.nameAt(1));
+    private void xlen(RespCommandContext call) {
+        StreamRoom room = reader.openToRead(call.checkedName(1));
         long length = room == null ? 0 : room.length();
         reader.close();
         if (room == null) {
@@ -192,7 +192,7 @@ public final class RespStreamCommands {
         call.reply().integer(length);
     }
 
-    private void range(RespCommandContext call, boolean reverse) {
+    private void xrange(RespCommandContext call, boolean reverse) {
         readBound(call, reverse ? 3 : 2, start, /* isEnd= */ false);
         readBound(call, reverse ? 2 : 3, end, /* isEnd= */ true);
         long count = -1;
@@ -202,7 +202,7 @@ public final class RespStreamCommands {
             }
             count = Math.max(0, call.integer(i + 1));
         }
-        call.access().begin(call.shardsOf(1, 1));
+        call.access().begin(call.shardMaskOf(1, 1));
         try {
             replyWithRange(call, reverse, count);
         } finally {
@@ -218,7 +218,7 @@ public final class RespStreamCommands {
     private void replyWithRange(RespCommandContext call, boolean reverse, long count) {
         SlicedStreamRead slicedRead = null;
         RespReplyEncoder reply = call.reply();
-        StreamRoom room = reader.openToRead(call.nameAt(1));
+        StreamRoom room = reader.openToRead(call.checkedName(1));
         try {
             if (room == null) {
                 call.recordMiss();
@@ -232,7 +232,7 @@ public final class RespStreamCommands {
             reader.close();
         }
         if (slicedRead != null) {
-            slicedRead.start(call);
+            slicedRead.replyOrSuspend(call);
         }
     }
 
@@ -242,37 +242,37 @@ public final class RespStreamCommands {
      */
     private @Nullable SlicedStreamRead writeRangeOrDefer(
             RespCommandContext call, StreamRoom room, boolean reverse, long countMax) {
-        long first = room.ceilingOfId(start.millis(), start.sequence());
-        long last = room.floorOfId(end.millis(), end.sequence());
-        if (first < 0 || last < first) {
+        long firstOffset = room.ceilingOfId(start.millis(), start.sequence());
+        long lastOffset = room.floorOfId(end.millis(), end.sequence());
+        if (firstOffset < 0 || lastOffset < firstOffset) {
             call.reply().array(0);
             return null;
         }
-        long events = reader.count(room, first, last, countMax);
-        if (!RespStreamReader.fitsSingleRead(room, events)) {
+        long eventCount = reader.count(room, firstOffset, lastOffset, countMax);
+        if (!RespStreamReader.fitsSingleRead(room, eventCount)) {
             SlicedStreamRead slicedRead = new SlicedStreamRead(call, reader, /* withRoomNames= */ false);
             return reverse
-                    ? slicedRead.add(room, /* reverse= */ true, last, first, countMax)
-                    : slicedRead.add(room, /* reverse= */ false, first, last, countMax);
+                    ? slicedRead.addRange(room, /* reverse= */ true, lastOffset, firstOffset, countMax)
+                    : slicedRead.addRange(room, /* reverse= */ false, firstOffset, lastOffset, countMax);
         }
-        call.reply().array((int) events);
+        call.reply().array((int) eventCount);
         if (reverse) {
-            reader.readAll(call.reply(), room, /* reverse= */ true, last, first, (int) events);
+            reader.readAll(call.reply(), room, /* reverse= */ true, lastOffset, firstOffset, (int) eventCount);
         } else {
-            reader.readAll(call.reply(), room, /* reverse= */ false, first, last, (int) events);
+            reader.readAll(call.reply(), room, /* reverse= */ false, firstOffset, lastOffset, (int) eventCount);
         }
         return null;
     }
 
     /** Parses a bound of an interval; an opening parenthesis excludes the id after it. */
-    public static void readBound(RespCommandContext call, int argument, StreamIdCodec bound, boolean isEnd) {
-        long address = call.address(argument);
-        int length = call.length(argument);
+    public static void readBound(RespCommandContext call, int argumentIndex, StreamIdCodec bound, boolean isEnd) {
+        long address = call.address(argumentIndex);
+        int length = call.length(argumentIndex);
         boolean excluded = length > 1 && RawMemory.getByte(address) == '(';
         // A missing sequence is 0 for the start, and the unsigned maximum (-1) for the end.
         boolean isId = excluded
                 ? bound.read(address + 1, length - 1, isEnd ? -1 : 0)
-                : bound.readBound(call.argument(argument), isEnd ? -1 : 0);
+                : bound.readBound(call.argument(argumentIndex), isEnd ? -1 : 0);
         if (!isId) {
             throw new SynapException(ErrorCode.INVALID_EVENT_ID);
         }
@@ -284,11 +284,11 @@ public final class RespStreamCommands {
     /**
      * XDEL. It runs in time slices: after a return without a reply it is called again, and continues from its progress.
      */
-    private void remove(RespCommandContext call) {
-        SlicedCommandProgress progress = call.progress();
+    private void xdel(RespCommandContext call) {
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         // The first slice validates all ids before anything is removed.
         if (progress.nextArgument() < 2) {
-            if (!reader.exists(call.nameAt(1))) {
+            if (!reader.exists(call.checkedName(1))) {
                 call.recordMiss();
                 call.reply().integer(0);
                 return;
@@ -300,17 +300,18 @@ public final class RespStreamCommands {
             progress.addResults(0);
         }
         while (progress.nextArgument() < call.count()) {
-            int ids = Math.min(call.count() - progress.nextArgument(), IDS_PER_STEP);
-            if (call.isSliceOver(ids) || !call.hasLogSpace(call.length(1) + (long) ID_BYTES * ids)) {
+            int idCount = Math.min(call.count() - progress.nextArgument(), IDS_PER_STEP);
+            if (call.postponeIfSliceOver(idCount)
+                    || !call.ensureLogSpaceOrPostpone(call.length(1) + (long) ID_BYTES * idCount)) {
                 return;
             }
-            List<EventId> removed = new ArrayList<>(ids);
-            for (int i = 0; i < ids; i++) {
+            List<EventId> idsToRemove = new ArrayList<>(idCount);
+            for (int i = 0; i < idCount; i++) {
                 readId(call, progress.nextArgument() + i, start);
-                removed.add(new EventId(EventId.Kind.EXPLICIT, start.millis(), start.sequence()));
+                idsToRemove.add(new EventId(EventId.Kind.EXPLICIT, start.millis(), start.sequence()));
             }
-            OperationOutcome outcome = streamService.remove(call.nameAt(1), removed);
-            progress.addResults(ids, outcome.rejection() == ErrorCode.ROOM_NOT_FOUND ? 0 : outcome.number());
+            OperationOutcome outcome = streamService.remove(call.checkedName(1), idsToRemove);
+            progress.addResults(idCount, outcome.rejection() == ErrorCode.ROOM_NOT_FOUND ? 0 : outcome.number());
         }
         call.reply().integer(progress.total());
     }
@@ -320,25 +321,25 @@ public final class RespStreamCommands {
      *
      * @throws SynapException INVALID_EVENT_ID
      */
-    public static void readId(RespCommandContext call, int argument, StreamIdCodec target) {
-        if (!target.read(call.argument(argument), 0)) {
+    public static void readId(RespCommandContext call, int argumentIndex, StreamIdCodec target) {
+        if (!target.read(call.argument(argumentIndex), 0)) {
             throw new SynapException(ErrorCode.INVALID_EVENT_ID);
         }
     }
 
-    private void trim(RespCommandContext call) {
+    private void xtrim(RespCommandContext call) {
         var _ = options.read(call, /* isXadd= */ false);
-        OperationOutcome outcome = streamService.trim(call.nameAt(1), options.trim());
+        OperationOutcome outcome = streamService.trim(call.checkedName(1), options.trim());
         boolean missing = outcome.rejection() == ErrorCode.ROOM_NOT_FOUND;
         // exists() throws WRONG_TYPE if the name belongs to a key.
         if (missing) {
-            var _ = reader.exists(call.nameAt(1));
+            var _ = reader.exists(call.checkedName(1));
             call.recordMiss();
         }
         call.reply().integer(missing ? 0 : outcome.number());
     }
 
-    private void setId(RespCommandContext call) {
+    private void xsetid(RespCommandContext call) {
         readId(call, 2, start);
         end.set(0, 0);
         long entriesAdded = -1;
@@ -359,9 +360,9 @@ public final class RespStreamCommands {
                 throw RespCommandContext.syntaxError();
             }
         }
-        OperationOutcome outcome = streamService.setId(call.nameAt(1), start, entriesAdded, end);
+        OperationOutcome outcome = streamService.setLastId(call.checkedName(1), start, entriesAdded, end);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
-            var _ = reader.exists(call.nameAt(1));
+            var _ = reader.exists(call.checkedName(1));
             // exists() has thrown WRONG_TYPE instead if the name belongs to a key.
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }

@@ -38,7 +38,7 @@ public final class RespStreamEntryWriter {
      * Maximum encoding overhead of a field: two bulk strings, each with '$', five length digits and two CRLFs, plus 16
      * bytes for a predefined name.
      */
-    private static final int FIELD_BYTES_MAX = 2 * (1 + 5 + 2 + 2) + 16;
+    private static final int FIELD_OVERHEAD_BYTES_MAX = 2 * (1 + 5 + 2 + 2) + 16;
 
     /** Maximum size of values that are copied while the shard is locked. */
     private static final int COPIED_BYTES_MAX = 16 * 1024;
@@ -60,7 +60,7 @@ public final class RespStreamEntryWriter {
      */
     private static final int NAME_SLOT_BYTES = 24;
 
-    private static final int[] NAME_LENGTHS = new int[StreamEventFieldFormat.codes()];
+    private static final int[] NAME_LENGTHS = new int[StreamEventFieldFormat.codeCount()];
 
     /**
      * The address of a table of the predefined field names as bulk strings, indexed by field code. Code 0 is a custom
@@ -80,12 +80,12 @@ public final class RespStreamEntryWriter {
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final NativeBuffer scratch = new NativeBuffer(1024);
 
-    /** The cached head for events of {@link #headMillis}, because consecutive events often share their millisecond. */
-    private final NativeBuffer head = new NativeBuffer(CACHED_HEAD_BYTES);
+    /** The cached head for events of {@link #cachedIdMillis}, because consecutive events often share their millisecond. */
+    private final NativeBuffer cachedHead = new NativeBuffer(CACHED_HEAD_BYTES);
 
-    private long headMillis;
-    /** The used length of the cached head; 0 if it cannot be used for {@link #headMillis}. */
-    private int headLength;
+    private long cachedIdMillis;
+    /** The used length of the cached head; 0 if it cannot be used for {@link #cachedIdMillis}. */
+    private int cachedHeadLength;
 
     /**
      * Writes one event whose shard is locked.
@@ -101,11 +101,12 @@ public final class RespStreamEntryWriter {
             reply.advanceTo(putHead(
                     position, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fieldCount));
             while (cursor.next()) {
-                writeName(reply);
-                writeValue(reply, event, retain);
+                writeLargeEventFieldName(reply);
+                writeLargeEventFieldValue(reply, event, retain);
             }
         } else {
-            write(reply, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fieldCount, length);
+            writeContiguousEntry(
+                    reply, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fieldCount, length);
         }
     }
 
@@ -113,22 +114,23 @@ public final class RespStreamEntryWriter {
     public void writeEvent(RespReplyEncoder reply, StreamEventCopyBuffer batch, int index) {
         int length = batch.fieldsLength(index);
         cursor.of(batch.fields(index), length);
-        write(reply, batch.millis(index), batch.sequence(index), batch.fieldCount(index), length);
+        writeContiguousEntry(reply, batch.millis(index), batch.sequence(index), batch.fieldCount(index), length);
     }
 
     /** Writes an event with contiguous fields; the cursor is before the first one. */
-    private void write(RespReplyEncoder reply, long millis, long sequence, int fieldCount, int length) {
-        long encodedBytesMax = HEAD_BYTES_MAX + length + (long) FIELD_BYTES_MAX * fieldCount;
+    private void writeContiguousEntry(
+            RespReplyEncoder reply, long idMillis, long idSequence, int fieldCount, int length) {
+        long encodedBytesMax = HEAD_BYTES_MAX + length + (long) FIELD_OVERHEAD_BYTES_MAX * fieldCount;
         // The entry may not fit one contiguous reply segment, so it is written field by field.
         if (encodedBytesMax > RespReplyEncoder.SEGMENT_BYTES) {
-            reply.advanceTo(putHead(reply.reserve(HEAD_BYTES_MAX), millis, sequence, fieldCount));
+            reply.advanceTo(putHead(reply.reserve(HEAD_BYTES_MAX), idMillis, idSequence, fieldCount));
             while (cursor.next()) {
                 reply.bulk(cursor.nameAddress(), cursor.nameLength());
                 reply.bulk(cursor.valueAddress(), cursor.valueLength());
             }
             return;
         }
-        long position = putHead(reply.reserve((int) encodedBytesMax), millis, sequence, fieldCount);
+        long position = putHead(reply.reserve((int) encodedBytesMax), idMillis, idSequence, fieldCount);
         while (cursor.next()) {
             position = putName(position);
             position = putBulk(position, cursor.valueAddress(), cursor.valueLength());
@@ -137,28 +139,28 @@ public final class RespStreamEntryWriter {
     }
 
     /** Writes an id as a bulk string. */
-    public static void writeId(RespReplyEncoder reply, long millis, long number) {
-        reply.advanceTo(StreamIdCodec.putBulk(reply.reserve(HEAD_BYTES_MAX), millis, number));
+    public static void writeId(RespReplyEncoder reply, long idMillis, long idSequence) {
+        reply.advanceTo(StreamIdCodec.putBulk(reply.reserve(HEAD_BYTES_MAX), idMillis, idSequence));
     }
 
     /** Writes an event that the room has removed: its id, and null for the fields. */
-    public static void writeRemoved(RespReplyEncoder reply, long millis, long number) {
+    public static void writeDeletedEntry(RespReplyEncoder reply, long idMillis, long idSequence) {
         reply.array(2);
-        writeId(reply, millis, number);
+        writeId(reply, idMillis, idSequence);
         reply.nullArray();
     }
 
-    private long putHead(long target, long millis, long sequence, int fieldCount) {
-        if (millis != headMillis) {
-            cacheHead(millis);
+    private long putHead(long target, long idMillis, long idSequence, int fieldCount) {
+        if (idMillis != cachedIdMillis) {
+            cacheHead(idMillis);
         }
         long position;
-        if (headLength == 0) {
+        if (cachedHeadLength == 0) {
             RawMemory.putInt(target, ARRAY_OF_TWO);
-            position = StreamIdCodec.putBulk(target + 4, millis, sequence);
+            position = StreamIdCodec.putBulk(target + 4, idMillis, idSequence);
         } else {
-            copyWords(target, head.address(), CACHED_HEAD_BYTES);
-            long end = StreamIdCodec.putPart(target + headLength, sequence);
+            copyWords(target, cachedHead.address(), CACHED_HEAD_BYTES);
+            long end = StreamIdCodec.putPart(target + cachedHeadLength, idSequence);
             // Fill in the id's length. Its two digits and CRLF directly precede the id.
             putTwoDigits(target + ID_OFFSET - 4, (int) (end - target) - ID_OFFSET);
             position = RespText.putCrLf(end);
@@ -171,14 +173,14 @@ public final class RespStreamEntryWriter {
      * Caches the head for a millisecond. It is usable only if the ids have at least ten characters, so that their
      * length has two digits.
      */
-    private void cacheHead(long millis) {
-        long target = head.address();
+    private void cacheHead(long idMillis) {
+        long target = cachedHead.address();
         RawMemory.putInt(target, ARRAY_OF_TWO);
         RawMemory.putByte(target + 4, (byte) '$');
         RespText.putCrLf(target + ID_OFFSET - 2);
-        long end = StreamIdCodec.putMillis(target + ID_OFFSET, millis);
-        headMillis = millis;
-        headLength = end - target - ID_OFFSET < CACHED_ID_PREFIX_CHARS_MIN ? 0 : (int) (end - target);
+        long end = StreamIdCodec.putMillis(target + ID_OFFSET, idMillis);
+        cachedIdMillis = idMillis;
+        cachedHeadLength = end - target - ID_OFFSET < CACHED_ID_PREFIX_CHARS_MIN ? 0 : (int) (end - target);
     }
 
     private static void putTwoDigits(long target, int number) {
@@ -215,20 +217,20 @@ public final class RespStreamEntryWriter {
         return RespText.putCrLf(position + length);
     }
 
-    private void writeName(RespReplyEncoder reply) {
+    private void writeLargeEventFieldName(RespReplyEncoder reply) {
         int length = cursor.nameLength();
         long address = cursor.nameAddress();
         // The name is not contiguous in memory, so it is copied first.
         if (address == 0) {
-            scratch.shrinkTo(RETAINED_BYTES_MAX);
-            address = scratch.ensure(length, 0);
+            scratch.releaseIfLargerThan(RETAINED_BYTES_MAX);
+            address = scratch.ensureCapacity(length, 0);
             cursor.copyName(address);
         }
         reply.bulk(address, length);
     }
 
     /** Writes one field value of a large event, either by reference or copied in chunks. */
-    private void writeValue(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
+    private void writeLargeEventFieldValue(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
         int length = cursor.valueLength();
         // An event loaded from a history file is copied, so that it counts toward the reply limits.
         if (length > COPIED_BYTES_MAX && !StoredStreamEvent.isLoaded(event)) {

@@ -132,22 +132,22 @@ public final class RespStreamReader {
      * @throws SynapException WRONG_TYPE; LIMIT_REACHED if there are too many rooms
      */
     public OperationOutcome writeCreatingRoom(RespCommandContext call, int room, Supplier<OperationOutcome> write) {
-        access.begin(1L << HashSlots.shardOf(call.key(room), call.length(room)));
+        access.begin(1L << HashSlots.shardOf(call.checkedKeyAddress(room), call.length(room)));
         try {
-            if (exists(call.nameAt(room))) {
+            if (exists(call.checkedName(room))) {
                 return write.get();
             }
             TransactionDryRun dryRun = access.transaction().dryRun();
             // A transaction's dry run creates nothing, so it counts all rooms that it would have created.
-            int createdRooms = dryRun == null ? 1 : dryRun.recordCreatedRoom(call.nameAt(room));
+            int createdRooms = dryRun == null ? 1 : dryRun.recordCreatedRoom(call.checkedName(room));
             // A transaction that has already written may exceed the limit by overshoot(), so that it does not fail
             // halfway.
             limits.checkCanCreateRooms(
                     call.loop().node().engine(),
-                    createdRooms - access.transaction().overshoot());
-            Settings defaults = access.defaultsOf(call.nameAt(room));
+                    createdRooms - access.transaction().allowedCountOvershoot());
+            Settings defaults = access.defaultRoomSettings(call.checkedName(room));
             if (defaults != null) {
-                var _ = streamService.configure(call.nameAt(room), Mode.CREATE, defaults);
+                var _ = streamService.configure(call.checkedName(room), Mode.CREATE, defaults);
             }
             return write.get();
         } finally {

@@ -72,7 +72,7 @@ public final class RespXReadCommand {
         Request request = new Request(options.roomCount, options.count == 0 ? Long.MAX_VALUE : options.count);
         for (int i = 0; i < options.roomCount; i++) {
             int room = options.firstRoomIndex + i;
-            reader.checkReadable(call.nameAt(room));
+            reader.checkReadable(call.checkedName(room));
             readId(call, room, options.idIndex(i));
             request.names.add(call.arguments().bytes(room));
             request.millis[i] = id.millis();
@@ -83,13 +83,13 @@ public final class RespXReadCommand {
 
     private void readId(RespCommandContext call, int roomArgument, int argument) {
         if (call.is(argument, "$")) {
-            StreamRoom streamRoom = reader.open(call.nameAt(roomArgument));
+            StreamRoom streamRoom = reader.open(call.checkedName(roomArgument));
             id.set(
                     streamRoom == null ? 0 : streamRoom.lastIdMillis(),
                     streamRoom == null ? 0 : streamRoom.lastIdNumber());
             reader.close();
         } else if (call.is(argument, "+")) {
-            beforeLastEvent(reader.open(call.nameAt(roomArgument)));
+            beforeLastEvent(reader.open(call.checkedName(roomArgument)));
             reader.close();
         } else if (call.is(argument, ">")) {
             throw RespCommandContext.error(GROUP_REQUIRED_MESSAGE);
@@ -129,13 +129,13 @@ public final class RespXReadCommand {
                 }
                 slicedRead =
                         slicedRead == null ? new SlicedStreamRead(call, reader, /* withRoomNames= */ true) : slicedRead;
-                slicedRead.add(room, /* reverse= */ false, first, last, request.countMax);
+                slicedRead.addRange(room, /* reverse= */ false, first, last, request.countMax);
             } finally {
                 reader.close();
             }
         }
         if (slicedRead != null) {
-            slicedRead.start(call);
+            slicedRead.replyOrSuspend(call);
         }
         return slicedRead != null;
     }

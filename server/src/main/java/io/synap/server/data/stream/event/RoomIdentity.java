@@ -21,7 +21,7 @@ public record RoomIdentity(String name, long epoch) {
 
     /** A room's name as text. */
     public static String text(byte[] name) {
-        return BinaryNameEscaper.of(name);
+        return BinaryNameEscaper.escape(name);
     }
 
     /** Reverses the escaping of {@link #text}, on the text's bytes. */

@@ -44,8 +44,8 @@ public record RoomStatsSnapshot(
                 room.sealedBytes(),
                 room.entriesAdded(),
                 consumed(room.groups()),
-                access.toWall(room.created()),
-                first == 0 ? null : access.toWall(StoredStreamEvent.time(first)),
+                access.toWall(room.createdMillis()),
+                first == 0 ? null : access.toWall(StoredStreamEvent.appendTimeMillis(first)),
                 room.config(),
                 access.isInternalRoom(room.name()));
     }

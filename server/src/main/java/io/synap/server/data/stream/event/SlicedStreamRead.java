@@ -38,7 +38,7 @@ final class SlicedStreamRead {
      * A size penalty for each contiguous range of sealed events, used to decide whether a read is short. Each range can
      * cause a cache miss, which restarts an atomic read.
      */
-    private static final long SEALED_RANGE_BYTES = 64 * 1024;
+    private static final long SEALED_RANGE_PENALTY_BYTES = 64 * 1024;
 
     /**
      * The time budget of an iteration for rooms with sealed events. It is shorter than usual, because a consumer that
@@ -51,9 +51,9 @@ final class SlicedStreamRead {
         final byte[] room;
         final long epoch;
         final boolean reverse;
-        final long last;
+        final long lastOffset;
         final RespReplyEncoder buffer;
-        long next;
+        long nextOffset;
         long remaining;
         int count;
 
@@ -61,15 +61,15 @@ final class SlicedStreamRead {
                 byte[] room,
                 long epoch,
                 boolean reverse,
-                long first,
-                long last,
+                long firstOffset,
+                long lastOffset,
                 long countMax,
                 RespReplyEncoder buffer) {
             this.room = room;
             this.epoch = epoch;
             this.reverse = reverse;
-            this.next = first;
-            this.last = last;
+            this.nextOffset = firstOffset;
+            this.lastOffset = lastOffset;
             this.remaining = countMax;
             this.buffer = buffer;
         }
@@ -88,17 +88,17 @@ final class SlicedStreamRead {
     private final List<byte[]> arguments;
 
     private @Nullable SuspendedCommand suspension;
-    private long iterationNanos = EventLoopTimeSlices.SLICE_NANOS;
+    private long iterationBudgetNanos = EventLoopTimeSlices.SLICE_NANOS;
     private long elapsedNanos;
     private int roomIndex;
     private long bufferedBytes;
 
     // The number and size of the events in all rooms. They are counted only until the read is known to be long.
-    private int events;
-    private long fieldBytes;
+    private int estimatedEventCount;
+    private long estimatedBytes;
 
     /** The log position that must be synced before the reply is sent. */
-    private long awaitedPosition;
+    private long requiredSyncPosition;
 
     SlicedStreamRead(RespCommandContext call, RespStreamReader reader, boolean withRoomNames) {
         this.loop = call.loop();
@@ -113,44 +113,48 @@ final class SlicedStreamRead {
      * Adds the events of a room between two offsets, inclusive. With {@code reverse}, the first offset is the greater
      * one.
      */
-    SlicedStreamRead add(StreamRoom room, boolean reverse, long first, long last, long countMax) {
-        roomReads.add(new RoomRead(room.name(), room.epoch(), reverse, first, last, countMax, loop.newReply(resp3)));
+    SlicedStreamRead addRange(StreamRoom room, boolean reverse, long firstOffset, long lastOffset, long countMax) {
+        roomReads.add(new RoomRead(
+                room.name(), room.epoch(), reverse, firstOffset, lastOffset, countMax, loop.newReply(resp3)));
         if (room.sealedLength() > 0) {
-            iterationNanos = HISTORY_ITERATION_NANOS;
+            iterationBudgetNanos = HISTORY_ITERATION_NANOS;
         }
-        measure(room, reverse, first, last, countMax);
+        addToSizeEstimate(room, reverse, firstOffset, lastOffset, countMax);
         return this;
     }
 
     /**
-     * Adds the range's events to the totals that {@link #isShort} checks, and stops once the read is known to be long.
+     * Adds the range's events to the totals that {@link #fitsAtomicRead} checks, and stops once the read is known to be long.
      */
-    private void measure(StreamRoom room, boolean reverse, long first, long last, long countMax) {
-        long offset = first;
+    private void addToSizeEstimate(StreamRoom room, boolean reverse, long firstOffset, long lastOffset, long countMax) {
+        long offset = firstOffset;
         long adjacentOffset = -1;
         for (long remaining = countMax;
-                remaining > 0 && offset >= 0 && (reverse ? offset >= last : offset <= last) && isShort();
+                remaining > 0
+                        && offset >= 0
+                        && (reverse ? offset >= lastOffset : offset <= lastOffset)
+                        && fitsAtomicRead();
                 remaining--) {
             long event = room.event(offset);
             boolean beginsRange = offset != adjacentOffset && StoredStreamEvent.isSealed(event);
-            events++;
-            fieldBytes += StoredStreamEvent.fieldsLength(event) + (beginsRange ? SEALED_RANGE_BYTES : 0);
+            estimatedEventCount++;
+            estimatedBytes += StoredStreamEvent.fieldsLength(event) + (beginsRange ? SEALED_RANGE_PENALTY_BYTES : 0);
             adjacentOffset = reverse ? offset - 1 : offset + 1;
             offset = reverse ? room.floor(adjacentOffset) : room.ceiling(adjacentOffset);
         }
     }
 
     /** Whether the read is small enough to run at once, without yielding. */
-    private boolean isShort() {
-        return events <= ATOMIC_EVENTS_MAX && fieldBytes <= ATOMIC_BYTES_MAX;
+    private boolean fitsAtomicRead() {
+        return estimatedEventCount <= ATOMIC_EVENTS_MAX && estimatedBytes <= ATOMIC_BYTES_MAX;
     }
 
     /**
      * Replies at once if the read is short or the command is atomic, and otherwise suspends the connection until the reply is sent. The
-     * caller's shard transaction has held the rooms since {@link #add}. No shard may be open.
+     * caller's shard transaction has held the rooms since {@link #addRange}. No shard may be open.
      */
-    void start(RespCommandContext call) {
-        if (call.isAtomic() || isShort()) {
+    void replyOrSuspend(RespCommandContext call) {
+        if (call.isAtomic() || fitsAtomicRead()) {
             readAtOnce();
             return;
         }
@@ -163,7 +167,7 @@ final class SlicedStreamRead {
             while (roomIndex < roomReads.size()) {
                 readSlice(roomReads.get(roomIndex));
             }
-            write(loop.call().reply());
+            writeReply(loop.commandContext().reply());
         } finally {
             discard();
         }
@@ -177,15 +181,16 @@ final class SlicedStreamRead {
         long startNanos = System.nanoTime();
         Runnable continuation;
         try (var _ = loop.scope().enter(connection.client())) {
-            loop.access().tick();
-            loop.call().reply().beginSlice();
+            loop.access().refreshClockAndBudget();
+            loop.commandContext().reply().beginSlice();
             continuation = readSlices(startNanos);
-            awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
-            connection.setPartialReplyBytes(roomIndex == roomReads.size() ? 0 : bytes());
+            requiredSyncPosition = Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
+            connection.setPartialReplyBytes(roomIndex == roomReads.size() ? 0 : encodedReplyBytes());
         } catch (SynapException e) {
             // The shard is temporarily unavailable. Retry later, unless the wait has timed out.
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
-                awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
+                requiredSyncPosition =
+                        Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runIteration);
                 return;
             }
@@ -217,7 +222,7 @@ final class SlicedStreamRead {
         try {
             while (roomIndex < roomReads.size()) {
                 readSlice(roomReads.get(roomIndex));
-                if (System.nanoTime() - startNanos >= iterationNanos) {
+                if (System.nanoTime() - startNanos >= iterationBudgetNanos) {
                     break;
                 }
             }
@@ -228,8 +233,8 @@ final class SlicedStreamRead {
     }
 
     private void readSlice(RoomRead roomRead) {
-        long next = -1;
-        long before = roomRead.buffer.memoryBytes();
+        long nextOffset = -1;
+        long bytesBefore = roomRead.buffer.finishedPartsMemoryBytes();
         try {
             StreamRoom room = reader.open(roomRead.room);
             // A different epoch means that the room was deleted and recreated, which ends its read.
@@ -239,12 +244,12 @@ final class SlicedStreamRead {
                 int factor = room.sealedLength() > 0 && loop.access().isInTransaction() ? TRANSACTION_SLICE_FACTOR : 1;
                 int countMax = (int) Math.min(roomRead.remaining, (long) factor * SLICE_EVENTS);
                 reader.resetCount();
-                next = reader.readSlice(
+                nextOffset = reader.readSlice(
                         roomRead.buffer,
                         room,
                         roomRead.reverse,
-                        roomRead.next,
-                        roomRead.last,
+                        roomRead.nextOffset,
+                        roomRead.lastOffset,
                         countMax,
                         factor * SLICE_BYTES);
                 roomRead.count += reader.counted();
@@ -253,12 +258,12 @@ final class SlicedStreamRead {
         } finally {
             reader.close();
         }
-        bufferedBytes += roomRead.buffer.memoryBytes() - before;
+        bufferedBytes += roomRead.buffer.finishedPartsMemoryBytes() - bytesBefore;
         if (bufferedBytes > roomRead.buffer.limit()) {
             roomRead.buffer.sizeLimit.onExceeded();
         }
-        roomRead.next = next;
-        if (next < 0 || roomRead.remaining == 0) {
+        roomRead.nextOffset = nextOffset;
+        if (nextOffset < 0 || roomRead.remaining == 0) {
             roomIndex++;
         }
     }
@@ -267,11 +272,11 @@ final class SlicedStreamRead {
         loop.slowTimer().recordSlicedCommand(connection, elapsedNanos, arguments);
         SuspendedCommand suspended = suspension;
         if (suspended != null) {
-            suspended.complete(awaitedPosition, this::write);
+            suspended.complete(requiredSyncPosition, this::writeReply);
         }
     }
 
-    private void write(RespReplyEncoder reply) {
+    private void writeReply(RespReplyEncoder reply) {
         if (withRoomNames) {
             RespStreamReader.beginRooms(reply, roomReads.size());
         }
@@ -285,7 +290,7 @@ final class SlicedStreamRead {
         }
     }
 
-    private long bytes() {
+    private long encodedReplyBytes() {
         long bytes = 0;
         for (RoomRead roomRead : roomReads) {
             bytes += roomRead.buffer.bytes();

@@ -85,7 +85,7 @@ public final class StreamEventHandlers {
     private void read(CommandCall call) {
         var _ = adapter.selectRoomToRead(call);
         RequestParameters query = call.arguments();
-        int limit = adapter.limit(query);
+        int limit = adapter.pageLimit(query);
         String correlation = query.textOrNull(StreamDescriptors.CORRELATION_ID);
         if (correlation != null) {
             refuseArguments(query, "with correlation_id", "from", "from_ms", "wait_ms", "reverse");
@@ -138,7 +138,7 @@ public final class StreamEventHandlers {
     private void get(CommandCall call) {
         var _ = adapter.selectRoomToRead(call);
         long offset = call.number(1, StreamDescriptors.OFFSET.name());
-        RoomIdentity identity = adapter.readOne(offset);
+        RoomIdentity identity = adapter.readEventIntoBatch(offset);
         adapter.json().write(call.out(), identity, adapter.batch(), 0, Data.NATURAL);
         adapter.batch().clear();
     }

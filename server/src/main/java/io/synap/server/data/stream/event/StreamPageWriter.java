@@ -117,7 +117,7 @@ final class StreamPageWriter implements SlicedReplyWriter {
 
     private void readNextSlice() {
         int countMax = (int) Math.min(remaining, SLICE_EVENTS);
-        hasMore = adapter.read(name, identity.epoch(), reverse, next, last, countMax, SLICE_BYTES) >= 0;
+        hasMore = adapter.readRangeIntoBatch(name, identity.epoch(), reverse, next, last, countMax, SLICE_BYTES) >= 0;
     }
 
     /** Writes the events in the adapter's batch, and returns whether the page has more. */

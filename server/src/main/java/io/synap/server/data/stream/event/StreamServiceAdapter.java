@@ -40,7 +40,7 @@ public final class StreamServiceAdapter {
     /** The log space to allow for the arguments of a configure or trim operation. */
     private static final int FIXED_OPERATION_BYTES = 64;
 
-    private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
+    private static final int LOG_OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
 
     /** The policy for a client that may read a partition only through a grant on its topic: events, but no presence. */
     private static final NamespaceAuthorizer.NamespacePolicy PARTITION_POLICY =
@@ -97,7 +97,7 @@ public final class StreamServiceAdapter {
      *
      * @throws SynapException ROOM_NOT_FOUND
      */
-    public RoomStatsSnapshot snapshot() {
+    public RoomStatsSnapshot roomStats() {
         return withRoom(lockedRoom -> RoomStatsSnapshot.of(lockedRoom, access()));
     }
 
@@ -138,7 +138,7 @@ public final class StreamServiceAdapter {
             return false;
         }
         // Require that this node serves the partition's shard, because other shard groups may not know the topic.
-        access().ensureServed(1L << HashSlots.shardOf(name));
+        access().requireShardsServed(1L << HashSlots.shardOf(name));
         return access().isPartitionRoom(name);
     }
 
@@ -164,11 +164,11 @@ public final class StreamServiceAdapter {
     }
 
     /** The maximum number of items of a page, from the argument {@code limit}. */
-    public int limit(RequestParameters arguments) {
+    public int pageLimit(RequestParameters arguments) {
         return ListPagination.limit(arguments, limits);
     }
 
-    public int limit(RequestParameters arguments, int defaultLimit) {
+    public int pageLimit(RequestParameters arguments, int defaultLimit) {
         return ListPagination.limit(arguments, defaultLimit, limits);
     }
 
@@ -189,7 +189,7 @@ public final class StreamServiceAdapter {
     /** Deletes the room and the exclusive groups that read it. */
     public void delete(boolean force) {
         Bytes name = Bytes.of(room);
-        access().ensureWritable(name);
+        access().requireUnreservedRoom(name);
         if (!force && access().isInternalRoom(name.toArray())) {
             throw InternalRoomRegistry.forceRequiredError("room");
         }
@@ -205,14 +205,14 @@ public final class StreamServiceAdapter {
      * @throws WalFullException if not; the command is then retried later
      */
     public void requireLogCapacity(long bytes) {
-        if (!access().hasLogSpace(bytes + room.length() + OVERHEAD_BYTES)) {
+        if (!access().hasLogSpace(bytes + room.length() + LOG_OVERHEAD_BYTES)) {
             throw new WalFullException();
         }
     }
 
     public boolean exists() {
-        boolean found = streamService.open(room) != null;
-        streamService.close();
+        boolean found = streamService.lockAndFindRoom(room) != null;
+        streamService.unlock();
         return found;
     }
 
@@ -226,14 +226,14 @@ public final class StreamServiceAdapter {
      * @throws SynapException ROOM_NOT_FOUND
      */
     public <T extends @Nullable Object> T withRoom(RoomReader<T> reader) {
-        StreamRoom lockedRoom = streamService.open(room);
+        StreamRoom lockedRoom = streamService.lockAndFindRoom(room);
         try {
             if (lockedRoom == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
             }
             return reader.read(lockedRoom);
         } finally {
-            streamService.close();
+            streamService.unlock();
         }
     }
 
@@ -241,19 +241,27 @@ public final class StreamServiceAdapter {
      * Reads events between two offsets, inclusive, into {@link #batch}. With {@code reverse}, the first offset is the
      * greater one.
      *
-     * @param epoch the expected epoch of the room; nothing is read if the room was deleted or recreated
+     * @param expectedEpoch the expected epoch of the room; nothing is read if the room was deleted or recreated
      * @return the offset at which the next read continues; -1 when there are no more events
      */
-    long read(byte[] name, long epoch, boolean reverse, long first, long last, int countMax, int bytesMax) {
-        @Nullable StreamRoom lockedRoom = streamService.open(scratchName.set(name));
+    long readRangeIntoBatch(
+            byte[] name,
+            long expectedEpoch,
+            boolean reverse,
+            long firstOffset,
+            long lastOffset,
+            int countMax,
+            int bytesMax) {
+        @Nullable StreamRoom lockedRoom = streamService.lockAndFindRoom(scratchName.set(name));
         try {
             batch.begin(access().lockedShard().streams(), countMax, bytesMax);
-            if (lockedRoom == null || lockedRoom.epoch() != epoch) {
+            if (lockedRoom == null || lockedRoom.epoch() != expectedEpoch) {
                 return -1;
             }
-            return access().historyReader().readSlice(lockedRoom, reverse, first, last, countMax, bytesMax, batch);
+            return access().historyReader()
+                    .readSlice(lockedRoom, reverse, firstOffset, lastOffset, countMax, bytesMax, batch);
         } finally {
-            streamService.close();
+            streamService.unlock();
         }
     }
 
@@ -262,7 +270,7 @@ public final class StreamServiceAdapter {
      *
      * @throws SynapException ROOM_NOT_FOUND or EVENT_NOT_FOUND
      */
-    RoomIdentity readOne(long offset) {
+    RoomIdentity readEventIntoBatch(long offset) {
         return withRoom(lockedRoom -> {
             long event = lockedRoom.event(offset);
             if (event == 0) {
@@ -270,7 +278,7 @@ public final class StreamServiceAdapter {
             }
             batch.begin(access().lockedShard().streams(), 1, 0);
             // If the event was moved to disk, withFields supplies a loaded copy.
-            batch.value(access().historyReader().withFields(lockedRoom, event));
+            batch.value(access().historyReader().readEventWithFields(lockedRoom, event));
             return RoomIdentity.of(lockedRoom);
         });
     }

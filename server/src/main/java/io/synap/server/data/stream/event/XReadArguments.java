@@ -66,7 +66,7 @@ public final class XReadArguments {
 
     /** The shards of the rooms; bit i is shard i. */
     public long shards(RespCommandContext call) {
-        return call.shardsOf(firstRoomIndex, firstRoomIndex + roomCount - 1);
+        return call.shardMaskOf(firstRoomIndex, firstRoomIndex + roomCount - 1);
     }
 
     /** Whether the command has the option BLOCK. */

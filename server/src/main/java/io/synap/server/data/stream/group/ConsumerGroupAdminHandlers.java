@@ -45,14 +45,14 @@ public final class ConsumerGroupAdminHandlers {
     public void register(CommandRegistry registry) {
         registry.add(SharedGroupDescriptors.GROUPS, this::list)
                 .add(SharedGroupDescriptors.GROUP_CREATE, this::createOrUpdate)
-                .add(SharedGroupDescriptors.GROUP_COMMAND, this::get)
+                .add(SharedGroupDescriptors.DESCRIBE_GROUP, this::get)
                 .add(SharedGroupDescriptors.GROUP_DELETE, this::delete);
     }
 
     private void list(CommandCall call) {
         adapter.rooms.selectRoom(call);
         RequestParameters arguments = call.arguments();
-        int limit = adapter.rooms.limit(arguments);
+        int limit = adapter.rooms.pageLimit(arguments);
         String room = RoomIdentity.text(adapter.room().toArray());
         String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
         byte[] after = cursor == null || cursor.isEmpty() ? null : cursor.getBytes(StandardCharsets.UTF_8);
@@ -62,7 +62,7 @@ public final class ConsumerGroupAdminHandlers {
             byte[] from = after;
             int countMax = Math.min(SLICE_GROUPS, limit - statuses.size());
             List<SharedGroupStatus> slice =
-                    adapter.groupService().inspectAll(adapter.room(), groups -> slice(groups, from, countMax));
+                    adapter.groupService().withLockedGroups(adapter.room(), groups -> slice(groups, from, countMax));
             statuses.addAll(slice);
             more = slice.size() == countMax;
             after = slice.isEmpty() ? after : slice.getLast().name().getBytes(StandardCharsets.UTF_8);

@@ -60,31 +60,31 @@ public final class PendingEntryHandlers {
     }
 
     public void register(CommandRegistry registry) {
-        registry.add(SharedGroupDescriptors.PENDING_COMMAND, call -> list(call, /* dead= */ false))
-                .add(SharedGroupDescriptors.DEAD, call -> list(call, /* dead= */ true))
-                .add(SharedGroupDescriptors.DEADGET, this::deadLetter)
+        registry.add(SharedGroupDescriptors.LIST_PENDING, call -> listPendingOrDeadLetters(call, /* dead= */ false))
+                .add(SharedGroupDescriptors.LIST_DEAD_LETTERS, call -> listPendingOrDeadLetters(call, /* dead= */ true))
+                .add(SharedGroupDescriptors.GET_DEAD_LETTER, this::getDeadLetter)
                 .add(SharedGroupDescriptors.REDRIVE, this::redrive)
-                .add(SharedGroupDescriptors.REDRIVE_STATE, this::redriveState)
+                .add(SharedGroupDescriptors.REDRIVE_STATE, this::getRedriveState)
                 .add(SharedGroupDescriptors.REDRIVE_STOP, this::stopRedrive)
                 .add(SharedGroupDescriptors.PURGE, this::purge);
     }
 
-    private void list(CommandCall call, boolean dead) {
+    private void listPendingOrDeadLetters(CommandCall call, boolean dead) {
         adapter.selectSharedGroup(call);
         RequestParameters arguments = call.arguments();
-        int limit = adapter.rooms.limit(arguments);
+        int limit = adapter.rooms.pageLimit(arguments);
         String consumer = arguments.textOrNull(DeliveryFields.CONSUMER);
         String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
-        long next = "".equals(cursor) ? 0 : ListPagination.position(cursor);
+        long nextOffset = "".equals(cursor) ? 0 : ListPagination.position(cursor);
         List<PendingEntryInfo> entries = new ArrayList<>();
-        while (next >= 0 && entries.size() < limit) {
-            long from = next;
+        while (nextOffset >= 0 && entries.size() < limit) {
+            long fromOffset = nextOffset;
             int countMax = Math.min(ENTRIES_PER_SLICE, limit - entries.size());
-            next = adapter.withGroup(group -> copyEntries(group, dead, consumer, from, countMax, entries));
+            nextOffset = adapter.withGroup(group -> copyEntries(group, dead, consumer, fromOffset, countMax, entries));
         }
         ResultEncoder out = ListPagination.begin(call);
         entries.forEach(entry -> entry.write(out));
-        ListPagination.end(out, limit, next < 0 ? null : Long.toString(next));
+        ListPagination.end(out, limit, nextOffset < 0 ? null : Long.toString(nextOffset));
     }
 
     /** Copies items from an offset on; returns the offset of the next one, or -1 after the last. */
@@ -92,12 +92,12 @@ public final class PendingEntryHandlers {
             SharedConsumerGroup group,
             boolean dead,
             @Nullable String consumer,
-            long from,
+            long fromOffset,
             int countMax,
             List<PendingEntryInfo> target) {
         SharedConsumerGroup.PendingVisitor visitor = entryAddress -> target.add(snapshot(group, entryAddress));
         if (dead) {
-            return group.visitDeadLetters(from, countMax, visitor);
+            return group.visitDeadLetters(fromOffset, countMax, visitor);
         }
         GroupConsumer consumerFilter = null;
         if (consumer != null) {
@@ -107,19 +107,19 @@ public final class PendingEntryHandlers {
                 throw new SynapException(ErrorCode.CONSUMER_NOT_FOUND);
             }
         }
-        return group.visitPending(consumerFilter, from, countMax, visitor);
+        return group.visitPending(consumerFilter, fromOffset, countMax, visitor);
     }
 
     private PendingEntryInfo snapshot(SharedConsumerGroup group, long entryAddress) {
         return PendingEntryInfo.of(group, entryAddress, adapter.groupService().access());
     }
 
-    private void deadLetter(CommandCall call) {
+    private void getDeadLetter(CommandCall call) {
         adapter.selectSharedGroup(call);
         // The offset is the third path variable, after the room and the group.
         long offset = call.number(2, StreamDescriptors.OFFSET.name());
         PendingEntryInfo entry = adapter.withGroup(group -> {
-            long entryAddress = group.deadLetter(offset);
+            long entryAddress = group.deadLetterAt(offset);
             return entryAddress == 0 ? null : snapshot(group, entryAddress);
         });
         if (entry == null) {
@@ -132,17 +132,17 @@ public final class PendingEntryHandlers {
         adapter.selectSharedGroup(call);
         JsonObjectReader fields = call.payload();
         if (fields.has(SharedGroupDescriptors.OFFSETS)) {
-            List<Long> offsets = offsets(fields);
+            List<Long> offsets = readOffsets(fields);
             adapter.requireLogCapacity(OFFSET_LOG_BYTES * offsets.size());
-            List<String> names = offsets.stream().map(String::valueOf).toList();
+            List<String> offsetTexts = offsets.stream().map(String::valueOf).toList();
             // The two zeros mean no count limit and no rate limit.
             OperationOutcome outcome =
                     deadLetters.redrive(adapter.room(), adapter.group, new Selection.Offsets(offsets), 0, 0);
-            OperationOutcomes.writeItems(call.out(), "offset", names, OperationOutcomes.checked(outcome));
+            OperationOutcomes.writeItems(call.out(), "offset", offsetTexts, OperationOutcomes.checked(outcome));
             return;
         }
         if (fields.flag(SharedGroupDescriptors.RESUME)) {
-            control(RedriveAction.RESUME);
+            applyRedriveAction(RedriveAction.RESUME);
             writeRedriveState(call.out());
             return;
         }
@@ -159,12 +159,12 @@ public final class PendingEntryHandlers {
         writeRedriveState(call.out());
     }
 
-    private void control(RedriveAction action) {
+    private void applyRedriveAction(RedriveAction action) {
         adapter.requireLogCapacity(CONTROL_LOG_BYTES);
         OperationOutcomes.checked(deadLetters.control(adapter.room(), adapter.group, action));
     }
 
-    private List<Long> offsets(JsonObjectReader fields) {
+    private List<Long> readOffsets(JsonObjectReader fields) {
         List<Long> offsets = new ArrayList<>();
         for (JsonNode entry : fields.array(SharedGroupDescriptors.OFFSETS, adapter.rooms.batchMax())) {
             if (!entry.isIntegralNumber() || !entry.canConvertToLong()) {
@@ -198,14 +198,14 @@ public final class PendingEntryHandlers {
         return time <= 0 ? time : adapter.groupService().access().ofWall(time);
     }
 
-    private void redriveState(CommandCall call) {
+    private void getRedriveState(CommandCall call) {
         adapter.selectSharedGroup(call);
         writeRedriveState(call.out());
     }
 
     private void writeRedriveState(ResultEncoder out) {
         adapter.withGroup(group -> {
-            RedriveJob job = group.redrive();
+            RedriveJob job = group.lastRedriveJob();
             out.beginObject().name("active").flag(job != null && job.isActive());
             out.name("halted").flag(job != null && job.isPaused());
             out.name("redriven").number(job == null ? 0 : job.redriven());
@@ -218,7 +218,7 @@ public final class PendingEntryHandlers {
 
     private void stopRedrive(CommandCall call) {
         adapter.selectSharedGroup(call);
-        control(RedriveAction.CANCEL);
+        applyRedriveAction(RedriveAction.CANCEL);
         call.out().beginObject().name("success").flag(true).endObject();
     }
 
@@ -226,9 +226,9 @@ public final class PendingEntryHandlers {
         adapter.selectSharedGroup(call);
         JsonObjectReader fields = call.payload();
         Selection selection = fields.has(SharedGroupDescriptors.OFFSETS)
-                ? new Selection.Offsets(offsets(fields))
+                ? new Selection.Offsets(readOffsets(fields))
                 : readFilter(fields);
-        Purge purge = new Purge(selection);
+        SlicedPurge purge = new SlicedPurge(selection);
         if (!purge.write(call.out())) {
             // Later commands of this connection must not overtake the purge.
             call.holdLaterCommands();
@@ -237,17 +237,18 @@ public final class PendingEntryHandlers {
     }
 
     /** Removes dead letters, for one time slice in each event loop iteration. */
-    private final class Purge implements SlicedReplyWriter {
+    private final class SlicedPurge implements SlicedReplyWriter {
         private final byte[] room = adapter.room().toArray();
         private final byte[] group = adapter.group.toArray();
         private final Selection selection;
-        private long from;
+        private long fromOffset;
         private long purged;
 
-        Purge(Selection selection) {
+        SlicedPurge(Selection selection) {
             this.selection = selection;
         }
 
+        /** Purges dead letters for one time slice. Writes the reply and returns true when the purge is complete. */
         @Override
         public boolean write(ResultEncoder out) {
             adapter.room().set(room);
@@ -255,17 +256,17 @@ public final class PendingEntryHandlers {
             adapter.requireLogCapacity(FILTER_LOG_BYTES);
             long start = System.nanoTime();
             do {
-                OperationOutcome outcome =
-                        OperationOutcomes.checked(deadLetters.purge(adapter.room(), adapter.group, selection, from));
+                OperationOutcome outcome = OperationOutcomes.checked(
+                        deadLetters.purge(adapter.room(), adapter.group, selection, fromOffset));
                 purged += outcome.number();
                 // A purge by offsets takes one step. A purge by filter returns the next offset as its only item, or -1
                 // at the end.
-                from = selection instanceof Selection.Offsets ? -1 : outcome.itemNumber(0);
-            } while (from >= 0 && System.nanoTime() - start < EventLoopTimeSlices.SLICE_NANOS);
-            if (from < 0) {
+                fromOffset = selection instanceof Selection.Offsets ? -1 : outcome.itemNumber(0);
+            } while (fromOffset >= 0 && System.nanoTime() - start < EventLoopTimeSlices.SLICE_NANOS);
+            if (fromOffset < 0) {
                 out.beginObject().name("purged").number(purged).endObject();
             }
-            return from < 0;
+            return fromOffset < 0;
         }
     }
 }

@@ -40,7 +40,7 @@ record PendingEntryInfo(
 
     /** Copies the state while the shard is locked. */
     static PendingEntryInfo of(SharedConsumerGroup group, long entryAddress, ShardAccessor access) {
-        long failures = SharedConsumerGroup.failures(entryAddress);
+        long failures = SharedConsumerGroup.failureHistory(entryAddress);
         List<Attempt> history = new ArrayList<>();
         for (int i = 0; i < DeliveryFailureHistory.attempts(failures); i++) {
             history.add(new Attempt(

@@ -61,7 +61,7 @@ public final class RespConsumerGroupContext {
     }
 
     boolean exists(RespCommandContext call, int room, int group) {
-        StreamRoom found = reader.openToRead(call.nameAt(room));
+        StreamRoom found = reader.openToRead(call.checkedName(room));
         boolean exists = find(found, call.argument(group)) != null;
         reader.close();
         return exists;

@@ -47,14 +47,14 @@ final class RespPendingListCommand implements ResumableCommand {
         RespStreamCommands.readBound(call, startIndex, start, /* isEnd= */ false);
         RespStreamCommands.readBound(call, startIndex + 1, end, /* isEnd= */ true);
         consumerIndex = startIndex + 3 < count ? startIndex + 3 : 0;
-        items = call.progress().partialReply(call);
+        items = call.getOrCreateProgress().partialReply(call);
         // Discard earlier output, because the command restarts after waiting for a busy shard.
         items.discard();
     }
 
     @Override
     public boolean step(RespCommandContext call) {
-        StreamRoom room = reader.openToRead(call.nameAt(1));
+        StreamRoom room = reader.openToRead(call.checkedName(1));
         try {
             SharedConsumerGroup group = RespConsumerGroupContext.find(room, call.argument(2));
             if (group == null) {

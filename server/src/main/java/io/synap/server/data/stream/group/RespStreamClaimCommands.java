@@ -56,14 +56,14 @@ final class RespStreamClaimCommands {
 
     private void claim(RespCommandContext call) {
         context.require(call, 1, 2);
-        long idleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XCLAIM");
+        long minIdleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XCLAIM");
         int idsEnd = FIRST_ID_INDEX;
         while (idsEnd < call.count() && id.read(call.argument(idsEnd), 0)) {
             // Check the limit on heap copies of arguments before anything is claimed.
-            call.arguments().countCopy(idsEnd);
+            call.arguments().chargeHeapCopy(idsEnd);
             idsEnd++;
         }
-        call.run(new ClaimSteps(idsEnd, parseClaimOptions(call, idsEnd, idleMillis)));
+        call.runResumable(new ClaimSteps(idsEnd, parseClaimOptions(call, idsEnd, minIdleMillis)));
     }
 
     /**
@@ -81,11 +81,12 @@ final class RespStreamClaimCommands {
 
         @Override
         public boolean step(RespCommandContext call) {
-            SlicedCommandProgress progress = call.progress();
+            SlicedCommandProgress progress = call.getOrCreateProgress();
             // nextArgument() starts at 1, and advances by one for each processed id.
             int from = FIRST_ID_INDEX + progress.nextArgument() - 1;
             int to = call.isAtomic() ? idsEnd : Math.min(idsEnd, from + IDS_PER_STEP);
-            if (from > FIRST_ID_INDEX && !call.hasLogSpace((long) RespStreamCommands.ID_BYTES * IDS_PER_STEP)) {
+            if (from > FIRST_ID_INDEX
+                    && !call.ensureLogSpaceOrPostpone((long) RespStreamCommands.ID_BYTES * IDS_PER_STEP)) {
                 return false;
             }
             List<Target.Id> ids = new ArrayList<>();
@@ -93,24 +94,26 @@ final class RespStreamClaimCommands {
                 var _ = id.read(call.argument(i), 0);
                 ids.add(new Target.Id(id.millis(), id.sequence()));
             }
-            RespReplyEncoder events = progress.partialReply(call);
+            RespReplyEncoder partialReply = progress.partialReply(call);
             // The first pass changes nothing and only finds the events to load from disk. The second pass claims them.
             deliveries.executeAtomically(
                     List.of(call.arguments().bytes(1)),
                     () -> forEachChunk(
                             ids,
                             chunk -> deliveries.claim(
-                                    call.nameAt(1),
+                                    call.checkedName(1),
                                     call.argument(2),
                                     call.argument(3),
                                     options,
                                     chunk,
                                     ShardAccessor.noSink())),
                     () -> forEachChunk(
-                            ids, chunk -> progress.addResults(chunk.size(), claimChunk(call, options, chunk, events))));
+                            ids,
+                            chunk -> progress.addResults(
+                                    chunk.size(), claimAndWriteChunk(call, options, chunk, partialReply))));
             if (to == idsEnd) {
                 call.reply().array((int) progress.total());
-                call.reply().append(events);
+                call.reply().append(partialReply);
             }
             return to == idsEnd;
         }
@@ -129,20 +132,20 @@ final class RespStreamClaimCommands {
         } while (from < ids.size());
     }
 
-    private static long parseMinIdle(RespCommandContext call, String error) {
-        return Math.max(0, parseLong(call, 4, error));
+    private static long parseMinIdle(RespCommandContext call, String errorMessage) {
+        return Math.max(0, parseLong(call, 4, errorMessage));
     }
 
-    private static long parseLong(RespCommandContext call, int argument, String error) {
-        long value = call.integerOr(argument, Long.MIN_VALUE);
+    private static long parseLong(RespCommandContext call, int argumentIndex, String errorMessage) {
+        long value = call.integerOr(argumentIndex, Long.MIN_VALUE);
         // Long.MIN_VALUE signals a parse failure, unless the argument is exactly that number.
-        if (value == Long.MIN_VALUE && !call.is(argument, "-9223372036854775808")) {
-            throw RespCommandContext.error(error);
+        if (value == Long.MIN_VALUE && !call.is(argumentIndex, "-9223372036854775808")) {
+            throw RespCommandContext.error(errorMessage);
         }
         return value;
     }
 
-    private Claim parseClaimOptions(RespCommandContext call, int from, long idleMillis) {
+    private Claim parseClaimOptions(RespCommandContext call, int from, long minIdleMillis) {
         // -1 selects the defaults: the current time, and an incremented delivery count.
         long deliveredAt = -1;
         long deliveryCount = -1;
@@ -170,7 +173,7 @@ final class RespStreamClaimCommands {
             }
         }
         return new Claim(
-                idleMillis,
+                minIdleMillis,
                 Math.max(-1, deliveredAt),
                 Math.max(-1, deliveryCount),
                 force,
@@ -179,22 +182,24 @@ final class RespStreamClaimCommands {
                 id.sequence());
     }
 
-    private int claimChunk(RespCommandContext call, Claim options, List<Target.Id> ids, RespReplyEncoder target) {
-        GroupDeliveryCopyBuffer batch = context.beginBatch(call.nameAt(1), Math.max(1, ids.size()));
+    private int claimAndWriteChunk(
+            RespCommandContext call, Claim options, List<Target.Id> ids, RespReplyEncoder target) {
+        GroupDeliveryCopyBuffer batch = context.beginBatch(call.checkedName(1), Math.max(1, ids.size()));
         OperationOutcome outcome =
-                deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
+                deliveries.claim(call.checkedName(1), call.argument(2), call.argument(3), options, ids, batch);
         // If earlier chunks have claimed events, a chunk that is rejected with OUT_OF_MEMORY is skipped instead of
         // failing the command, because the client must receive those events.
-        if (outcome.rejection() != ErrorCode.OUT_OF_MEMORY || call.progress().total() == 0) {
+        if (outcome.rejection() != ErrorCode.OUT_OF_MEMORY
+                || call.getOrCreateProgress().total() == 0) {
             OperationOutcomes.checked(outcome);
         }
-        int claimed = writeExisting(target, batch);
+        int claimed = writeNonDeletedEntries(target, batch);
         batch.clear();
         return claimed;
     }
 
     /** Writes the events that the room still has; returns how many. */
-    private int writeExisting(RespReplyEncoder target, GroupDeliveryCopyBuffer batch) {
+    private int writeNonDeletedEntries(RespReplyEncoder target, GroupDeliveryCopyBuffer batch) {
         int written = 0;
         for (int i = 0; i < batch.count(); i++) {
             if (batch.isRemoved(i)) {
@@ -212,7 +217,7 @@ final class RespStreamClaimCommands {
     }
 
     private void autoClaim(RespCommandContext call) {
-        long idleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XAUTOCLAIM");
+        long minIdleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XAUTOCLAIM");
         RespStreamCommands.readBound(call, 5, id, /* isEnd= */ false);
         boolean justIds = false;
         long count = COUNT_DEFAULT;
@@ -230,9 +235,9 @@ final class RespStreamClaimCommands {
         }
         context.require(call, 1, 2);
         int countMax = (int) Math.min(count, context.groupService().limits().countMax());
-        GroupDeliveryCopyBuffer batch = context.beginBatch(call.nameAt(1), countMax);
+        GroupDeliveryCopyBuffer batch = context.beginBatch(call.checkedName(1), countMax);
         OperationOutcome outcome = deliveries.autoClaim(
-                call.nameAt(1), call.argument(2), call.argument(3), idleMillis, id, countMax, justIds, batch);
+                call.checkedName(1), call.argument(2), call.argument(3), minIdleMillis, id, countMax, justIds, batch);
         if (!call.replyIfRejected(outcome)) {
             writeAutoClaimReply(call.reply(), batch);
         }
@@ -240,15 +245,15 @@ final class RespStreamClaimCommands {
     }
 
     private void writeAutoClaimReply(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
-        int removed = 0;
+        int deletedCount = 0;
         for (int i = 0; i < batch.count(); i++) {
-            removed += batch.isRemoved(i) ? 1 : 0;
+            deletedCount += batch.isRemoved(i) ? 1 : 0;
         }
         reply.array(3);
         RespStreamEntryWriter.writeId(reply, batch.nextMillis(), batch.nextSequence());
-        reply.array(batch.count() - removed);
-        var _ = writeExisting(reply, batch);
-        reply.array(removed);
+        reply.array(batch.count() - deletedCount);
+        var _ = writeNonDeletedEntries(reply, batch);
+        reply.array(deletedCount);
         for (int i = 0; i < batch.count(); i++) {
             if (batch.isRemoved(i)) {
                 RespStreamEntryWriter.writeId(reply, batch.millis(i), batch.sequence(i));

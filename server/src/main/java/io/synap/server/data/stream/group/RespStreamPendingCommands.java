@@ -33,11 +33,11 @@ final class RespStreamPendingCommands {
 
     void register(RespCommandTable table) {
         table.add(SharedGroupDescriptors.ACK, this::acknowledge);
-        table.add(SharedGroupDescriptors.PENDING_COMMAND, this::pending);
+        table.add(SharedGroupDescriptors.LIST_PENDING, this::pending);
     }
 
     private void acknowledge(RespCommandContext call) {
-        SlicedCommandProgress progress = call.progress();
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         // XACK key group id... runs in time slices. The first slice validates all ids before any is acknowledged.
         if (progress.nextArgument() < 3) {
             for (int i = 3; i < call.count(); i++) {
@@ -55,14 +55,15 @@ final class RespStreamPendingCommands {
         }
         while (progress.nextArgument() < call.count()) {
             int ids = Math.min(call.count() - progress.nextArgument(), RespStreamCommands.IDS_PER_STEP);
-            if (call.isSliceOver(ids)
-                    || !call.hasLogSpace(call.length(1) + call.length(2) + (long) RespStreamCommands.ID_BYTES * ids)) {
+            if (call.postponeIfSliceOver(ids)
+                    || !call.ensureLogSpaceOrPostpone(
+                            call.length(1) + call.length(2) + (long) RespStreamCommands.ID_BYTES * ids)) {
                 return;
             }
             OperationOutcome outcome = acknowledge(call, progress.nextArgument(), ids);
             ErrorCode error = outcome.rejection();
             if (error == ErrorCode.ROOM_NOT_FOUND || error == ErrorCode.GROUP_NOT_FOUND) {
-                reader.checkReadable(call.nameAt(1));
+                reader.checkReadable(call.checkedName(1));
                 call.recordMiss();
                 break;
             }
@@ -75,25 +76,25 @@ final class RespStreamPendingCommands {
     }
 
     private OperationOutcome acknowledge(RespCommandContext call, int from, int ids) {
-        deliveries.beginAck(call.nameAt(1), call.argument(2));
+        deliveries.beginAck(call.checkedName(1), call.argument(2));
         for (int i = from; i < from + ids; i++) {
             var _ = id.read(call.argument(i), 0);
             deliveries.addId(id.millis(), id.sequence());
         }
-        return deliveries.settle();
+        return deliveries.executeBatch();
     }
 
     private void pending(RespCommandContext call) {
         if (call.count() == 3) {
             summary(call);
         } else {
-            call.run(new RespPendingListCommand(reader, call));
+            call.runResumable(new RespPendingListCommand(reader, call));
         }
     }
 
     private void summary(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
-        StreamRoom room = reader.openToRead(call.nameAt(1));
+        StreamRoom room = reader.openToRead(call.checkedName(1));
         try {
             SharedConsumerGroup group = RespConsumerGroupContext.find(room, call.argument(2));
             if (group == null) {
@@ -107,8 +108,8 @@ final class RespStreamPendingCommands {
                 reply.nullArray();
                 return;
             }
-            writeId(reply, group.pending(group.firstPending()));
-            writeId(reply, group.pending(group.lastPending()));
+            writeId(reply, group.pending(group.firstPendingOffset()));
+            writeId(reply, group.pending(group.lastPendingOffset()));
             int consumersWithPending = 0;
             for (GroupConsumer consumer : group.consumers()) {
                 consumersWithPending += consumer.pending() > 0 ? 1 : 0;

@@ -66,7 +66,7 @@ final class RespXGroupCommands {
     }
 
     private void requireRoom(RespCommandContext call) {
-        if (!context.reader().exists(call.nameAt(2))) {
+        if (!context.reader().exists(call.checkedName(2))) {
             throw RespCommandContext.error(KEY_REQUIRED_MESSAGE);
         }
     }
@@ -80,12 +80,12 @@ final class RespXGroupCommands {
 
     private void create(RespCommandContext call) {
         readOptions(call, /* creating= */ true);
-        if (!context.reader().exists(call.nameAt(2)) && !createRoom) {
+        if (!context.reader().exists(call.checkedName(2)) && !createRoom) {
             throw RespCommandContext.error(KEY_REQUIRED_MESSAGE);
         }
         Start start = start(call, id.read(call.argument(4), 0));
         Supplier<OperationOutcome> create = () -> groupService.create(
-                call.nameAt(2), call.argument(3), groupService.redisGroupConfig(), start, entriesRead, createRoom);
+                call.checkedName(2), call.argument(3), groupService.redisGroupConfig(), start, entriesRead, createRoom);
         OperationOutcome outcome = createRoom ? context.reader().writeCreatingRoom(call, 2, create) : create.get();
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             throw RespCommandContext.error(KEY_REQUIRED_MESSAGE);
@@ -112,7 +112,7 @@ final class RespXGroupCommands {
         readOptions(call, /* creating= */ false);
         requireGroup(call);
         Start start = start(call, id.readBound(call.argument(4), 0));
-        reply(call, groupService.setPosition(call.nameAt(2), call.argument(3), start, entriesRead));
+        reply(call, groupService.setPosition(call.checkedName(2), call.argument(3), start, entriesRead));
     }
 
     private static void reply(RespCommandContext call, OperationOutcome outcome) {
@@ -123,13 +123,13 @@ final class RespXGroupCommands {
 
     private void destroy(RespCommandContext call) {
         requireRoom(call);
-        OperationOutcome outcome = groupService.delete(call.nameAt(2), call.argument(3));
+        OperationOutcome outcome = groupService.delete(call.checkedName(2), call.argument(3));
         call.reply().integer(outcome.applied());
     }
 
     private void createConsumer(RespCommandContext call) {
         requireGroup(call);
-        OperationOutcome outcome = groupService.createConsumer(call.nameAt(2), call.argument(3), call.argument(4));
+        OperationOutcome outcome = groupService.createConsumer(call.checkedName(2), call.argument(3), call.argument(4));
         if (!call.replyIfRejected(outcome)) {
             call.reply().integer(outcome.number());
         }
@@ -141,10 +141,10 @@ final class RespXGroupCommands {
      */
     private void deleteConsumer(RespCommandContext call) {
         requireGroup(call);
-        SlicedCommandProgress progress = call.progress();
+        SlicedCommandProgress progress = call.getOrCreateProgress();
         while (true) {
-            OperationOutcome outcome = groupService.deleteConsumer(
-                    call.nameAt(2), call.argument(3), call.argument(4), /* releases= */ false);
+            OperationOutcome outcome = groupService.deleteConsumerStep(
+                    call.checkedName(2), call.argument(3), call.argument(4), /* requeuesPending= */ false);
             if (outcome.rejection() == ErrorCode.CONSUMER_NOT_FOUND) {
                 break;
             }
@@ -156,7 +156,7 @@ final class RespXGroupCommands {
             if (outcome.itemNumber(0) == 0) {
                 break;
             }
-            if (call.isSliceOver((int) outcome.number())) {
+            if (call.postponeIfSliceOver((int) outcome.number())) {
                 return;
             }
         }

@@ -42,7 +42,7 @@ final class RespXInfoCommand {
 
     /** Opens a room that exists. The caller must close the reader. */
     private StreamRoom open(RespCommandContext call) {
-        StreamRoom room = reader.openToRead(call.nameAt(2));
+        StreamRoom room = reader.openToRead(call.checkedName(2));
         if (room == null) {
             reader.close();
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
@@ -90,7 +90,7 @@ final class RespXInfoCommand {
         reply.bulk("last-generated-id");
         RespStreamEntryWriter.writeId(reply, room.lastIdMillis(), room.lastIdNumber());
         reply.bulk("max-deleted-entry-id");
-        RespStreamEntryWriter.writeId(reply, room.removedIdMillis(), room.removedIdNumber());
+        RespStreamEntryWriter.writeId(reply, room.maxDeletedIdMillis(), room.maxDeletedIdNumber());
         writeField(reply, "entries-added", room.entriesAdded());
         reply.bulk("recorded-first-entry-id");
         long first = room.firstEvent();
@@ -109,7 +109,7 @@ final class RespXInfoCommand {
         if (event == 0) {
             reply.nullBulk();
         } else {
-            reader.write(reply, reader.access().historyReader().withFields(room, event));
+            reader.write(reply, reader.access().historyReader().readEventWithFields(room, event));
         }
     }
 

@@ -34,10 +34,11 @@ final class RespXReadGroupCommand {
             "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by"
                 + " specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty"
                 + " result set.";
-    private static final String GROUP_GONE = "the consumer group this client was blocked on no longer exists";
+    private static final String GROUP_DELETED_MESSAGE =
+            "the consumer group this client was blocked on no longer exists";
 
     /** Once the reply exceeds this size, unread events of further rooms are not added. */
-    private static final long REPLY_BYTES = 8L << 20;
+    private static final long REPLY_BYTES_SOFT_MAX = 8L << 20;
 
     private final RespConsumerGroupContext context;
     private final RespStreamReader reader;
@@ -55,11 +56,11 @@ final class RespXReadGroupCommand {
         final boolean noAck;
         final int countMax;
         /** For each room, the id after which the consumer's pending events are read; unused for unread events. */
-        final long[] millis;
+        final long[] afterIdMillis;
 
-        final long[] sequences;
+        final long[] afterIdSequences;
         /** For each room, whether unread events are requested. */
-        final boolean[] unread;
+        final boolean[] requestsUnread;
 
         /** The number of rooms in the reply. */
         int roomsWritten;
@@ -73,9 +74,9 @@ final class RespXReadGroupCommand {
             this.consumer = consumer;
             this.noAck = noAck;
             this.countMax = countMax;
-            this.millis = new long[rooms];
-            this.sequences = new long[rooms];
-            this.unread = new boolean[rooms];
+            this.afterIdMillis = new long[rooms];
+            this.afterIdSequences = new long[rooms];
+            this.requestsUnread = new boolean[rooms];
         }
     }
 
@@ -116,21 +117,22 @@ final class RespXReadGroupCommand {
                 options.noAck,
                 countMax);
         for (int i = 0; i < options.roomCount; i++) {
-            int room = options.firstRoomIndex + i;
-            if (!context.exists(call, room, options.groupIndex)) {
-                throw RespConsumerGroupContext.groupNotFound(call, room, options.groupIndex, GROUP_NOT_FOUND_SUFFIX);
+            int roomArgumentIndex = options.firstRoomIndex + i;
+            if (!context.exists(call, roomArgumentIndex, options.groupIndex)) {
+                throw RespConsumerGroupContext.groupNotFound(
+                        call, roomArgumentIndex, options.groupIndex, GROUP_NOT_FOUND_SUFFIX);
             }
-            int argument = options.idIndex(i);
-            if (call.is(argument, "$")) {
+            int idArgumentIndex = options.idIndex(i);
+            if (call.is(idArgumentIndex, "$")) {
                 throw RespCommandContext.error(DOLLAR_ID_ERROR);
             }
-            request.unread[i] = call.is(argument, ">");
-            if (!request.unread[i]) {
-                RespStreamCommands.readId(call, argument, id);
-                request.millis[i] = id.millis();
-                request.sequences[i] = id.sequence();
+            request.requestsUnread[i] = call.is(idArgumentIndex, ">");
+            if (!request.requestsUnread[i]) {
+                RespStreamCommands.readId(call, idArgumentIndex, id);
+                request.afterIdMillis[i] = id.millis();
+                request.afterIdSequences[i] = id.sequence();
             }
-            request.rooms.add(call.arguments().bytes(room));
+            request.rooms.add(call.arguments().bytes(roomArgumentIndex));
         }
         return request;
     }
@@ -138,13 +140,15 @@ final class RespXReadGroupCommand {
     /** Writes the reply; returns false, without a reply, when no room has events. */
     private boolean tryReply(RespReplyEncoder reply, Request request, RespEventLoop loop) {
         if (request.rooms.size() == 1) {
-            return deliverAndWriteRoom(reply, request, /* index= */ 0, /* rooms= */ 1, /* hasOthers= */ false);
+            return deliverAndWriteRoom(
+                    reply, request, /* index= */ 0, /* headerRoomCount= */ 1, /* hasEarlierDeliveries= */ false);
         }
         RespReplyEncoder buffer = loop.newReply(reply.isResp3());
         try {
             context.groupService()
                     .deliveries()
-                    .executeAtomically(request.rooms, () -> plan(request), () -> writeRooms(buffer, request));
+                    .executeAtomically(
+                            request.rooms, () -> planDiskLoads(request), () -> deliverAndWriteRooms(buffer, request));
             if (request.roomsWritten > 0) {
                 RespStreamReader.beginRooms(reply, request.roomsWritten);
                 reply.append(buffer);
@@ -157,12 +161,13 @@ final class RespXReadGroupCommand {
     }
 
     /**
-     * The planning pass of a read of several rooms. It makes the same calls as {@link #writeRooms}, which then deliver
+     * The planning pass of a read of several rooms. It makes the same calls as {@link #deliverAndWriteRooms}, which then deliver
      * nothing and only record the events to load from disk.
      */
-    private void plan(Request request) {
+    private void planDiskLoads(Request request) {
         for (int i = 0; i < request.rooms.size(); i++) {
-            if (!request.unread[i] || reader.access().historyReader().plannedBytes() <= REPLY_BYTES) {
+            if (!request.requestsUnread[i]
+                    || reader.access().historyReader().collectedBytes() <= REPLY_BYTES_SOFT_MAX) {
                 roomName.set(request.rooms.get(i));
                 groupName.set(request.group);
                 var _ = deliver(request, i, ShardAccessor.noSink());
@@ -170,9 +175,9 @@ final class RespXReadGroupCommand {
         }
     }
 
-    private void writeRooms(RespReplyEncoder target, Request request) {
+    private void deliverAndWriteRooms(RespReplyEncoder target, Request request) {
         for (int i = 0; i < request.rooms.size(); i++) {
-            if (request.unread[i] && target.bytes() > REPLY_BYTES) {
+            if (request.requestsUnread[i] && target.bytes() > REPLY_BYTES_SOFT_MAX) {
                 continue;
             }
             try {
@@ -206,7 +211,8 @@ final class RespXReadGroupCommand {
                 reply.error("UNBLOCKED the stream key no longer exists");
                 return true;
             }
-            if (request.unread[i] && deliverAndWriteRoom(reply, request, i, 1, /* hasOthers= */ false)) {
+            if (request.requestsUnread[i]
+                    && deliverAndWriteRoom(reply, request, i, 1, /* hasEarlierDeliveries= */ false)) {
                 return true;
             }
         }
@@ -222,15 +228,15 @@ final class RespXReadGroupCommand {
     /**
      * Delivers a room's events and writes them; returns false when the room has none.
      *
-     * @param rooms the number of rooms with which to begin the reply; 0 if the caller does it
-     * @param hasOthers whether the reply contains deliveries of other rooms, which an error would lose
+     * @param headerRoomCount the number of rooms with which to begin the reply; 0 if the caller does it
+     * @param hasEarlierDeliveries whether the reply contains deliveries of other rooms, which an error would lose
      */
     private boolean deliverAndWriteRoom(
-            RespReplyEncoder reply, Request request, int index, int rooms, boolean hasOthers) {
+            RespReplyEncoder reply, Request request, int index, int headerRoomCount, boolean hasEarlierDeliveries) {
         byte[] room = request.rooms.get(index);
         roomName.set(room);
         groupName.set(request.group);
-        if (request.unread[index] && !hasUnread()) {
+        if (request.requestsUnread[index] && !hasDeliverableEvents()) {
             return false;
         }
         GroupDeliveryCopyBuffer batch = context.beginBatch(roomName, request.countMax);
@@ -238,14 +244,14 @@ final class RespXReadGroupCommand {
         ErrorCode rejection = outcome.rejection();
         if (SharedGroupDeliveryService.isGroupFull(outcome)) {
             request.groupFullRejection = rejection;
-        } else if (rejection != null && !hasOthers) {
-            throw context.groupService().deliveries().readRejection(rejection);
+        } else if (rejection != null && !hasEarlierDeliveries) {
+            throw context.groupService().deliveries().rejectedReadError(rejection);
         }
         // As in Redis, a read of pending events lists the room even if it has none.
-        boolean includesRoom = rejection == null && (batch.count() > 0 || !request.unread[index]);
+        boolean includesRoom = rejection == null && (batch.count() > 0 || !request.requestsUnread[index]);
         if (includesRoom) {
-            if (rooms > 0) {
-                RespStreamReader.beginRooms(reply, rooms);
+            if (headerRoomCount > 0) {
+                RespStreamReader.beginRooms(reply, headerRoomCount);
             }
             RespStreamReader.beginRoom(reply);
             reply.bulk(room);
@@ -256,12 +262,12 @@ final class RespXReadGroupCommand {
     }
 
     /** Whether the group can deliver events. Without this check, a command that gets none would create its consumer. */
-    private boolean hasUnread() {
+    private boolean hasDeliverableEvents() {
         try {
             StreamRoom room = reader.open(roomName);
             @Nullable SharedConsumerGroup group = RespConsumerGroupContext.find(room, groupName);
             if (room == null || group == null) {
-                throw new SynapException(ErrorCode.GROUP_NOT_FOUND, GROUP_GONE);
+                throw new SynapException(ErrorCode.GROUP_NOT_FOUND, GROUP_DELETED_MESSAGE);
             }
             // Either events await redelivery, or one exists at or after the group's read position.
             return group.availableCount() > 0 || room.ceiling(group.cursor()) >= 0;
@@ -270,19 +276,19 @@ final class RespXReadGroupCommand {
         }
     }
 
-    private OperationOutcome deliver(Request request, int index, OperationResultSink batch) {
+    private OperationOutcome deliver(Request request, int index, OperationResultSink sink) {
         SharedGroupDeliveryService deliveries = context.groupService().deliveries();
         consumerName.set(request.consumer);
-        return request.unread[index]
-                ? deliveries.read(roomName, groupName, consumerName, request.countMax, request.noAck, 0, batch)
-                : deliveries.reread(
+        return request.requestsUnread[index]
+                ? deliveries.read(roomName, groupName, consumerName, request.countMax, request.noAck, 0, sink)
+                : deliveries.redeliverPending(
                         roomName,
                         groupName,
                         consumerName,
-                        request.millis[index],
-                        request.sequences[index],
+                        request.afterIdMillis[index],
+                        request.afterIdSequences[index],
                         request.countMax,
-                        batch);
+                        sink);
     }
 
     private void writeEntries(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
@@ -290,7 +296,7 @@ final class RespXReadGroupCommand {
         for (int i = 0; i < batch.count(); i++) {
             int event = batch.eventIndex(i);
             if (event < 0) {
-                RespStreamEntryWriter.writeRemoved(reply, batch.millis(i), batch.sequence(i));
+                RespStreamEntryWriter.writeDeletedEntry(reply, batch.millis(i), batch.sequence(i));
             } else {
                 reader.entryWriter().writeEvent(reply, batch.events(), event);
             }

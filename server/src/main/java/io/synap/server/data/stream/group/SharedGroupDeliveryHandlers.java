@@ -58,7 +58,7 @@ public final class SharedGroupDeliveryHandlers {
         adapter.selectSharedGroup(call);
         JsonObjectReader fields = call.payload();
         int countMax = Math.min(
-                adapter.rooms.limit(fields, LIMIT_DEFAULT),
+                adapter.rooms.pageLimit(fields, LIMIT_DEFAULT),
                 adapter.groupService().limits().countMax());
         long leaseMillis = fields.integer(SharedGroupDescriptors.LEASE_MS, 0);
         boolean noAck = fields.flag(DeliveryFields.NO_ACK);
@@ -95,7 +95,7 @@ public final class SharedGroupDeliveryHandlers {
         }
         ErrorCode rejection = outcome.rejection();
         if (rejection != null) {
-            throw deliveries.readRejection(rejection);
+            throw deliveries.rejectedReadError(rejection);
         }
         if (batch.count() == 0 && !lastAttempt) {
             return false;
@@ -174,7 +174,8 @@ public final class SharedGroupDeliveryHandlers {
             throw JsonObjectReader.invalid("field 'receipts' is empty");
         }
         adapter.requireLogCapacity(RECEIPT_LOG_BYTES * receipts.size() + error.length());
-        OperationOutcomes.writeItems(call.out(), "receipt", receipts, OperationOutcomes.checked(operation.settle()));
+        OperationOutcomes.writeItems(
+                call.out(), "receipt", receipts, OperationOutcomes.checked(operation.executeBatch()));
     }
 
     private static void addReceipt(SharedGroupDeliveryService operation, String receipt) {

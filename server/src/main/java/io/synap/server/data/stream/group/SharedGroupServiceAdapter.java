@@ -108,11 +108,11 @@ public final class SharedGroupServiceAdapter {
      * @throws SynapException ROOM_NOT_FOUND, GROUP_NOT_FOUND
      */
     <T extends @Nullable Object> T withGroup(Function<SharedConsumerGroup, T> reader) {
-        return groupService.inspect(room(), group, reader);
+        return groupService.withLockedGroup(room(), group, reader);
     }
 
     boolean exists() {
-        return groupService.inspectAll(
+        return groupService.withLockedGroups(
                 room(), groups -> groups != null && groups.find(group.address(), group.length()) != null);
     }
 

@@ -28,7 +28,7 @@ final class SharedGroupSettingsJson {
                 DELIVERIES_MAX_DEFAULT,
                 BACKOFF_MIN_MILLIS_DEFAULT,
                 BACKOFF_MAX_MILLIS_DEFAULT,
-                /* protectsEvents= */ true,
+                /* retainsUnprocessed= */ true,
                 DEAD_LETTERS_MAX,
                 pendingMax);
     }
@@ -42,7 +42,7 @@ final class SharedGroupSettingsJson {
                 setting(fields, SharedGroupDescriptors.BACKOFF_MAX_MS, current.backoffMaxMillis()),
                 fields.has(SharedGroupDescriptors.PROTECTS_EVENTS)
                         ? fields.flag(SharedGroupDescriptors.PROTECTS_EVENTS)
-                        : current.protectsEvents(),
+                        : current.retainsUnprocessed(),
                 (int) setting(fields, DeliveryFields.DEAD_LETTERS_MAX, current.deadLettersMax()),
                 (int) setting(fields, SharedGroupDescriptors.PENDING_MAX, current.pendingMax(), Integer.MAX_VALUE));
         if (config.backoffMinMillis() > config.backoffMaxMillis()) {
@@ -68,7 +68,7 @@ final class SharedGroupSettingsJson {
         out.name("max_deliveries").number(config.deliveriesMax());
         out.name("backoff_min_ms").number(config.backoffMinMillis());
         out.name("backoff_max_ms").number(config.backoffMaxMillis());
-        out.name("protects_events").flag(config.protectsEvents());
+        out.name("protects_events").flag(config.retainsUnprocessed());
         out.name("dead_letters_max").number(config.deadLettersMax());
         out.name("pending_max").number(config.pendingMax());
     }

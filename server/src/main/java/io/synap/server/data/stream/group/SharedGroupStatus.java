@@ -48,7 +48,7 @@ record SharedGroupStatus(
                 RoomIdentity.text(group.name()),
                 group.cursor(),
                 StreamIdCodec.text(group.lastIdMillis(), group.lastIdNumber()),
-                group.consumerLag(),
+                group.offsetLag(),
                 group.pendingCount(),
                 group.availableCount(),
                 group.delayedCount(),

@@ -41,7 +41,7 @@ final class CompatStreamHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add(StreamDescriptors.CREATE_COMMAND, call -> create(call, Mode.CREATE))
+        registry.add(StreamDescriptors.CREATE_ROOM, call -> create(call, Mode.CREATE))
                 .add(StreamDescriptors.GET_OR_CREATE, call -> create(call, Mode.EITHER))
                 .add(StreamDescriptors.PUBLISH, this::publish)
                 .add(StreamDescriptors.CONSUME, this::consume)
@@ -84,7 +84,7 @@ final class CompatStreamHandlers {
     private void consume(CommandCall call) {
         var _ = adapter.selectRoomToRead(call);
         RequestParameters arguments = call.arguments();
-        int limit = adapter.limit(arguments);
+        int limit = adapter.pageLimit(arguments);
         long from = arguments.integer(StreamDescriptors.FROM_OFFSET, 0);
         long waitMillis = arguments.integer(CommonCommandFields.WAIT_MS, 0);
         new StreamPageLongPoll(
@@ -110,7 +110,7 @@ final class CompatStreamHandlers {
 
     private void stats(CommandCall call) {
         adapter.selectRoom(call);
-        adapter.snapshot().writeStats(call.out(), subscriberCounts.count(Bytes.of(adapter.room.toArray())));
+        adapter.roomStats().writeStats(call.out(), subscriberCounts.count(Bytes.of(adapter.room.toArray())));
     }
 
     private void list(CommandCall call) {

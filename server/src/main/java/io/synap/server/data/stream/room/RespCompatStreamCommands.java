@@ -51,7 +51,7 @@ final class RespCompatStreamCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(StreamDescriptors.CREATE_COMMAND, call -> {
+        table.add(StreamDescriptors.CREATE_ROOM, call -> {
             if (!call.replyIfRejected(createOrConfigure(call, Mode.CREATE))) {
                 call.reply().ok();
             }
@@ -70,7 +70,7 @@ final class RespCompatStreamCommands {
 
     private OperationOutcome createOrConfigure(RespCommandContext call, Mode mode) {
         Settings settings = parseSettings(call, mode);
-        NativeRange room = call.nameAt(1);
+        NativeRange room = call.checkedName(1);
         // As in the HTTP API, a key with the same name does not prevent creating the room.
         boolean isMissing = reader.open(room.toArray()) == null;
         reader.close();
@@ -105,7 +105,7 @@ final class RespCompatStreamCommands {
     /** SPUBLISH room event data: replies with the event's offset. */
     void publish(RespCommandContext call) {
         call.requirePublish(true);
-        streamService.beginAppend(call.nameAt(1), /* create= */ false);
+        streamService.beginAppend(call.checkedName(1), /* create= */ false);
         streamService.beginEvent();
         streamService.field(StreamEventFieldFormat.EVENT, call.argument(2));
         streamService.field(StreamEventFieldFormat.DATA, call.argument(3));
@@ -123,7 +123,7 @@ final class RespCompatStreamCommands {
             throw new SynapException(ErrorCode.OFFSET_OUT_OF_RANGE);
         }
         int countMax = (int) Math.min(limit, READ_EVENTS_MAX);
-        StreamRoom room = reader.openToRead(call.nameAt(1));
+        StreamRoom room = reader.openToRead(call.checkedName(1));
         try {
             if (room == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);

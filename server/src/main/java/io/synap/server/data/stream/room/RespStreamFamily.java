@@ -18,14 +18,14 @@ public final class RespStreamFamily {
     /** Creates the handlers for one event loop. Returns the handler of {@code SPUBLISH room event data}. */
     public static RespCommandHandler register(RespEventLoop loop, StreamLimits limits) {
         RespCommandTable table = loop.commands();
-        StreamService rooms =
-                new StreamService(loop.access(), limits.eventBytesMax()).onAppended(loop.metrics()::recordAppend);
+        StreamService rooms = new StreamService(loop.access(), limits.eventBytesMax())
+                .withAppendListener(loop.metrics()::recordAppend);
         RespStreamReader reader = new RespStreamReader(loop.access(), limits);
         new RespStreamCommands(rooms, reader).register(table);
         new RespXReadCommand(reader).register(table);
 
         SharedGroupService groups = new SharedGroupService(loop.access(), limits.groups());
-        groups.deliveries().onProcessed(loop.metrics()::recordProcessingTime);
+        groups.deliveries().setAckLatencyListener(loop.metrics()::recordProcessingTime);
         new RespConsumerGroupContext(groups, reader, loop.node()).register(table);
 
         RespCompatStreamCommands compatible = new RespCompatStreamCommands(rooms, reader, limits);

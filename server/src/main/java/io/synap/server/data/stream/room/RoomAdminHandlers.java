@@ -25,7 +25,7 @@ final class RoomAdminHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add(StreamDescriptors.ROOMS, this::list)
+        registry.add(StreamDescriptors.LIST_WITH_STATS, this::list)
                 .add(StreamDescriptors.INFO, this::get)
                 .add(StreamDescriptors.XTRIM, this::trim)
                 .add(StreamDescriptors.CONFIGURE_ROUTE, this::configure);
@@ -33,7 +33,7 @@ final class RoomAdminHandlers {
 
     private void list(CommandCall call) {
         RequestParameters arguments = call.arguments();
-        int limit = adapter.limit(arguments);
+        int limit = adapter.pageLimit(arguments);
         String prefix = arguments.textOrNull(CommonCommandFields.PREFIX);
         RoomListWriter listWriter = new RoomListWriter(
                 adapter.access(),
@@ -52,12 +52,12 @@ final class RoomAdminHandlers {
     private void configure(CommandCall call) {
         adapter.selectRoom(call);
         call.created(adapter.configure(Mode.EITHER, RoomSettingsJson.read(call.payload())));
-        adapter.snapshot().write(call.out());
+        adapter.roomStats().write(call.out());
     }
 
     private void get(CommandCall call) {
         adapter.selectRoom(call);
-        adapter.snapshot().write(call.out());
+        adapter.roomStats().write(call.out());
     }
 
     private void trim(CommandCall call) {
@@ -118,7 +118,7 @@ final class RoomAdminHandlers {
                 return new Trim(by, approximate, id.millis(), id.sequence(), limit);
             }
             long bound = fields.integer(field);
-            if (!field.allows(bound)) {
+            if (!field.isInRange(bound)) {
                 throw JsonObjectReader.invalid("field '" + field + "' must not be negative");
             }
             return new Trim(by, approximate, bound, 0, limit);

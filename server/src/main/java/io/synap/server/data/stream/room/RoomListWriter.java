@@ -109,7 +109,7 @@ final class RoomListWriter implements SlicedReplyWriter {
             if (!served && (shard == startShard || limit == ALL)) {
                 // The page cannot end here, because this is its first shard or the list has no pages. This throws
                 // unless the shard has arrived meanwhile.
-                access.ensureServed(1L << shard);
+                access.requireShardsServed(1L << shard);
                 continue;
             }
             sliceRooms.forEach(room -> roomWriter.write(out, room));
@@ -139,7 +139,7 @@ final class RoomListWriter implements SlicedReplyWriter {
             if (lockedShard == null) {
                 return false;
             }
-            for (StreamRoom room : lockedShard.streams().after(after)) {
+            for (StreamRoom room : lockedShard.streams().roomsAfter(after)) {
                 if (visited == SLICE_ROOMS || count + sliceRooms.size() == limit) {
                     return true;
                 }

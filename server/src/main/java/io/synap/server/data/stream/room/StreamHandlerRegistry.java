@@ -41,7 +41,7 @@ public final class StreamHandlerRegistry {
     public static final ScatterGatherListing ROOMS = new ScatterGatherListing(
             "list rooms",
             (shard, after, countMax) ->
-                    ScatterGatherListing.first(shard.streams().after(after), StreamRoom::name, countMax),
+                    ScatterGatherListing.first(shard.streams().roomsAfter(after), StreamRoom::name, countMax),
             ScatterGatherListing.Description.NONE);
 
     private final RoomSubscriptionSource source;
@@ -65,7 +65,7 @@ public final class StreamHandlerRegistry {
             CommandRegistry registry) {
         StreamServiceAdapter adapter = new StreamServiceAdapter(streamService, topics, streamLimits, limits, engine);
         SharedGroupService groups = new SharedGroupService(streamService.access(), streamLimits.groups());
-        groups.deliveries().onProcessed(processingTimeListener);
+        groups.deliveries().setAckLatencyListener(processingTimeListener);
         SharedGroupServiceAdapter groupAdapter = new SharedGroupServiceAdapter(adapter, groups, exclusive);
         JsonEventAppender appender = new JsonEventAppender(adapter, new EventJsonParser(streamService));
         CorrelationIdSearch correlationSearch = new CorrelationIdSearch(adapter);

@@ -97,7 +97,7 @@ public final class RemotePartitionReader {
     public static void serve(ShardGroupRpcClient rpcClient) {
         // The handler has one accessor, and its requests are serialized.
         Map<ShardAccessor, RemotePartitionReader> readers = new HashMap<>();
-        rpcClient.onShards(
+        rpcClient.registerShardHandler(
                 READ_RPC,
                 (access, shardMask, in, out) -> readers.computeIfAbsent(access, RemotePartitionReader::new)
                         .respond(shardMask, in, out));
@@ -200,7 +200,7 @@ public final class RemotePartitionReader {
     }
 
     private byte[] open(Open read) throws IOException {
-        StreamRoom room = streamService.open(name.set(read.room().toArray()));
+        StreamRoom room = streamService.lockAndFindRoom(name.set(read.room().toArray()));
         try {
             if (room == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
@@ -212,7 +212,7 @@ public final class RemotePartitionReader {
                 out.writeBoolean(start.recovered());
             });
         } finally {
-            streamService.close();
+            streamService.unlock();
         }
     }
 
@@ -227,7 +227,7 @@ public final class RemotePartitionReader {
                 readSlice(read);
             } else {
                 loads.remove(read);
-                streamService.access().historyReader().retry(load, () -> readSlice(read));
+                streamService.access().historyReader().retryAfterLoad(load, () -> readSlice(read));
             }
             return ShardGroupRpcCodec.encode(reader::writeTo);
         } catch (HistoryMissException e) {

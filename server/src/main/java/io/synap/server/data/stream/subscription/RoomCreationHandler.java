@@ -35,13 +35,13 @@ public final class RoomCreationHandler implements MemberLink.Handler {
         this.node = node;
         this.limits = limits;
         this.subscriptions = subscriptions;
-        this.streamService = new StreamService(node.newAccess(), limits.eventBytesMax());
-        streamService.access().coalesceWakeUpsOn(Runnable::run);
+        this.streamService = new StreamService(node.newAccessor(), limits.eventBytesMax());
+        streamService.access().bindToEventLoop(Runnable::run);
     }
 
     @Override
     public synchronized void onMessage(MemberLink link, ByteBuffer message) {
-        if (!Objects.requireNonNull(node.leadership()).links().asLeader().isLatest(link)) {
+        if (!Objects.requireNonNull(node.leaderTracker()).links().asLeader().isLatest(link)) {
             // Ignore a request from a superseded connection. The subscriber may have got its reply over the later one,
             // and deleted the room since.
             return;
@@ -49,7 +49,7 @@ public final class RoomCreationHandler implements MemberLink.Handler {
         byte[] room = new byte[message.remaining()];
         message.get(room);
         ShardAccessor access = streamService.access();
-        access.tick();
+        access.refreshClockAndBudget();
         try {
             limits.checkCanCreateRoom(node.engine());
             if (access.hasLogSpace((long) room.length + OPERATION_BYTES)) {

@@ -52,7 +52,7 @@ final class RoomSliceReader {
         clear();
         room = identity;
         name.set(roomName);
-        @Nullable StreamRoom lockedRoom = streamService.open(name);
+        @Nullable StreamRoom lockedRoom = streamService.lockAndFindRoom(name);
         try {
             batch.begin(streamService.access().lockedShard().streams(), SLICE_EVENTS, SLICE_BYTES);
             if (lockedRoom == null || lockedRoom.epoch() != identity.epoch()) {
@@ -70,7 +70,7 @@ final class RoomSliceReader {
             next = hasMore ? following : end;
             return true;
         } finally {
-            streamService.close();
+            streamService.unlock();
         }
     }
 

@@ -99,7 +99,7 @@ public final class RoomSubscriptionSource {
                 policy, SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), adapter.access()));
         PresenceOptions presenceOptions = presenceOptions(call, PresenceJoinRequest.find(call), policy);
         Bytes name = Bytes.of(adapter.room.toArray());
-        if (arguments.flag(StreamDescriptors.CREATE) && !adapter.exists()) {
+        if (arguments.flag(StreamDescriptors.CREATE_IF_MISSING) && !adapter.exists()) {
             call.accessFilter().requireAdditional(Permission.CONFIGURE, adapter.room);
             create(name);
         }

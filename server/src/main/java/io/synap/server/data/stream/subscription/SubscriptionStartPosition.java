@@ -45,7 +45,7 @@ public record SubscriptionStartPosition(
                             + arguments.integer(StreamDescriptors.OFFSET)),
                     null);
         }
-        String time = text(arguments, StreamDescriptors.TIME.name());
+        String time = text(arguments, StreamDescriptors.START_TIME.name());
         if (time != null) {
             return new SubscriptionStartPosition(null, parseTime(time).inNodeTime(access));
         }
@@ -74,8 +74,9 @@ public record SubscriptionStartPosition(
         if (!arguments.has(name)) {
             return null;
         }
-        String text =
-                arguments instanceof JsonObjectReader fields ? fields.any(name).asText() : arguments.textOrNull(name);
+        String text = arguments instanceof JsonObjectReader fields
+                ? fields.requireNode(name).asText()
+                : arguments.textOrNull(name);
         return text == null || text.isEmpty() ? null : text;
     }
 

@@ -47,7 +47,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         call.key(name, TopicDescriptors.TOPIC.name());
         call.setMetricSubject(name);
-        TopicState topic = topics.topic(Bytes.of(name.toArray()));
+        TopicState topic = topics.requireTopic(Bytes.of(name.toArray()));
         JsonObjectReader arguments = call.payload();
         JsonObjectReader cursors = JsonObjectReader.of(arguments.find("cursors"));
         SubscriptionStartPosition start =
@@ -63,7 +63,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
                 SubscriptionStartPosition partitionStart = cursors.has(number)
                         ? new SubscriptionStartPosition(RoomCursor.parse(cursors.text(number)), null)
                         : start;
-                Bytes room = TopicService.room(topic.name(), partition);
+                Bytes room = TopicService.partitionRoom(topic.name(), partition);
                 subscription.add(
                         partition,
                         usesPolling
@@ -96,7 +96,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         for (int partition : requestedPartitions) {
             shards |= 1L
                     << HashSlots.shardOf(
-                            TopicService.room(topic.name(), partition).toArray());
+                            TopicService.partitionRoom(topic.name(), partition).toArray());
         }
         long remoteShards = shards & ~groups.servedShards();
         // False if all shards are local, or all are in the same remote group.

@@ -50,24 +50,24 @@ final class ExclusiveGroupHandlers {
             TopicArgumentReader argumentReader, SharedTopicClient sharedTopicClient, RandomGenerator random) {
         this.argumentReader = argumentReader;
         this.sharedTopicClient = sharedTopicClient;
-        this.groups = argumentReader.topicService().groups();
+        this.groups = argumentReader.topicService().consumerGroups();
         this.random = random;
     }
 
     void register(CommandRegistry registry) {
         registry.add(TopicDescriptors.GROUP_CREATE, this::create)
                 .add(TopicDescriptors.GROUP_DELETE, this::delete)
-                .add(TopicDescriptors.GROUP_LIST, this::list)
+                .add(TopicDescriptors.GROUP_LIST, this::listNames)
                 .add(TopicDescriptors.GROUP_STATS, this::stats)
                 .add(TopicDescriptors.GROUP_JOIN, this::join)
                 .add(TopicDescriptors.GROUP_LEAVE, this::leave)
                 .add(TopicDescriptors.GROUP_HEARTBEAT, this::heartbeat)
-                .add(TopicDescriptors.GROUP_ASSIGNMENT, this::assignment)
-                .add(TopicDescriptors.GROUP_COMMIT, this::commit)
-                .add(TopicDescriptors.GROUP_OFFSET, this::offset)
-                .add(TopicDescriptors.GROUP_OFFSETS, this::offsets)
-                .add(TopicDescriptors.GROUP_RESET, this::reset)
-                .add(TopicDescriptors.GROUPS_ROUTE, this::page);
+                .add(TopicDescriptors.GROUP_ASSIGNMENT, this::getAssignment)
+                .add(TopicDescriptors.GROUP_COMMIT, this::commitOffsets)
+                .add(TopicDescriptors.GROUP_OFFSET, this::getCommittedOffset)
+                .add(TopicDescriptors.GROUP_OFFSETS, this::getCommittedOffsets)
+                .add(TopicDescriptors.GROUP_RESET, this::resetOffsets)
+                .add(TopicDescriptors.LIST_GROUPS_ROUTE, this::listSummaries);
     }
 
     /**
@@ -93,9 +93,9 @@ final class ExclusiveGroupHandlers {
         }
         Bytes source = Bytes.utf8(fields.text(isRoomGroup ? "room" : "topic"));
         argumentReader.authorize(call, source);
-        Strategy strategy = strategy(fields);
+        Strategy strategy = readStrategy(fields);
         int partitions = TopicArgumentReader.count(fields, SharedGroupDescriptors.PARTITION_COUNT.name(), 0);
-        long sessionTimeoutMillis = sessionMillis(fields);
+        long sessionTimeoutMillis = readSessionTimeoutMillis(fields);
         if (!isRoomGroup) {
             // If the topic is in another shard group, its metadata is first copied to all shard groups. That suspends
             // this handler, which then runs again.
@@ -114,12 +114,12 @@ final class ExclusiveGroupHandlers {
     }
 
     /** The session timeout of a new group. */
-    static long sessionMillis(JsonObjectReader fields) {
+    static long readSessionTimeoutMillis(JsonObjectReader fields) {
         return TopicArgumentReader.millis(fields, "session_timeout", SESSION_MILLIS_DEFAULT);
     }
 
     /** The strategy by which a new group assigns partitions. */
-    static Strategy strategy(JsonObjectReader fields) {
+    static Strategy readStrategy(JsonObjectReader fields) {
         return switch (fields.textOrNull(SharedGroupDescriptors.STRATEGY)) {
             case null -> Strategy.ROUND_ROBIN;
             case "round_robin" -> Strategy.ROUND_ROBIN;
@@ -137,7 +137,7 @@ final class ExclusiveGroupHandlers {
         call.out().name("deleted").text(TopicArgumentReader.displayName(group)).endObject();
     }
 
-    private void list(CommandCall call) {
+    private void listNames(CommandCall call) {
         Bytes after = TopicArgumentReader.cursor(call.arguments());
         ShardAccessor access = argumentReader.topicService().access();
         BiConsumer<List<Bytes>, @Nullable String> reply =
@@ -151,7 +151,7 @@ final class ExclusiveGroupHandlers {
         }
     }
 
-    private void page(CommandCall call) {
+    private void listSummaries(CommandCall call) {
         int limit = argumentReader.limit(call.arguments());
         Bytes after = TopicArgumentReader.cursor(call.arguments());
         ShardAccessor access = argumentReader.topicService().access();
@@ -184,7 +184,7 @@ final class ExclusiveGroupHandlers {
         long sessionTimeoutMillis = TopicArgumentReader.millis(fields, "session_timeout", 0);
         // Without a generation the member does not rebalance cooperatively, so its revoked partitions are reassigned at
         // once.
-        long generation = fields.integer(StreamDescriptors.GENERATION, TopicOperation.Join.NO_RELEASE);
+        long generation = fields.integer(StreamDescriptors.GENERATION, TopicOperation.Join.NON_COOPERATIVE);
         if (generation < 0 && fields.has(StreamDescriptors.GENERATION)) {
             throw JsonObjectReader.invalid("'generation' must be 0 or more");
         }
@@ -197,7 +197,7 @@ final class ExclusiveGroupHandlers {
         return new UUID(random.nextLong(), random.nextLong()).toString();
     }
 
-    private void assignment(CommandCall call) {
+    private void getAssignment(CommandCall call) {
         writeAssignment(call, readAuthorizedGroupName(call), argumentReader.member(call));
     }
 
@@ -237,7 +237,7 @@ final class ExclusiveGroupHandlers {
         out.endObject();
     }
 
-    private void commit(CommandCall call) {
+    private void commitOffsets(CommandCall call) {
         Bytes group = readAuthorizedGroupName(call);
         JsonObjectReader fields = call.payload();
         String member = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
@@ -250,7 +250,7 @@ final class ExclusiveGroupHandlers {
         }
         List<PartitionOffset> offsets = argumentReader.offsets(fields);
         argumentReader.ensureLogCapacity(offsets.size());
-        long generation = groups.commit(
+        long generation = groups.commitOffsets(
                 group,
                 member == null ? Bytes.EMPTY : Bytes.utf8(member),
                 fields.integer(StreamDescriptors.GENERATION, 0),
@@ -265,20 +265,21 @@ final class ExclusiveGroupHandlers {
         out.name("generation").number(generation).endObject();
     }
 
-    private void offset(CommandCall call) {
+    private void getCommittedOffset(CommandCall call) {
         ExclusiveGroupState group = groups.get(readAuthorizedGroupName(call));
         int partition = argumentReader.partition(call);
-        PartitionStats state = groups.findPartitions(group, List.of(partition)).getFirst();
+        PartitionStats partitionStats =
+                groups.findPartitionStats(group, List.of(partition)).getFirst();
         ResultEncoder out = call.out().beginObject();
         out.name("group_id").text(TopicArgumentReader.displayName(group.name()));
         out.name("partition_id").number(partition);
-        ExclusiveGroupJsonWriter.writeOffset(out, group.committed().get(partition), state);
+        ExclusiveGroupJsonWriter.writeOffset(out, group.committed().get(partition), partitionStats);
         out.endObject();
     }
 
-    private void offsets(CommandCall call) {
+    private void getCommittedOffsets(CommandCall call) {
         ExclusiveGroupState group = groups.get(readAuthorizedGroupName(call));
-        List<@Nullable PartitionStats> partitions = groups.allPartitions(group);
+        List<@Nullable PartitionStats> partitions = groups.findAllPartitionStats(group);
         ResultEncoder out = call.out().beginObject();
         out.name("group_id").text(TopicArgumentReader.displayName(group.name()));
         out.name("generation").number(group.generation());
@@ -292,14 +293,14 @@ final class ExclusiveGroupHandlers {
     }
 
     /** Sets offsets to numbers, or to the earliest or latest offset of one partition or of all. */
-    private void reset(CommandCall call) {
+    private void resetOffsets(CommandCall call) {
         Bytes name = readAuthorizedGroupName(call);
         JsonObjectReader fields = call.payload();
         List<PartitionOffset> offsets = fields.has(TopicDescriptors.RESET_TO)
                 ? resolveResetOffsets(groups.get(name), fields)
                 : argumentReader.offsets(fields);
         argumentReader.ensureLogCapacity(offsets.size());
-        long generation = groups.reset(name, offsets);
+        long generation = groups.resetOffsets(name, offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("group_id").text(TopicArgumentReader.displayName(name));
         out.name("generation").number(generation);
@@ -315,15 +316,16 @@ final class ExclusiveGroupHandlers {
         if (!to.equals("earliest") && !to.equals("latest")) {
             throw JsonObjectReader.invalid("'to' must be earliest or latest");
         }
-        List<Integer> numbers = fields.has(StreamDescriptors.PARTITION_ID)
+        List<Integer> partitionIds = fields.has(StreamDescriptors.PARTITION_ID)
                 ? List.of(TopicArgumentReader.narrowPartition(fields.integer(StreamDescriptors.PARTITION_ID)))
                 : IntStream.range(0, group.partitions()).boxed().toList();
-        List<PartitionStats> partitions = groups.partitions(group, numbers);
+        List<PartitionStats> partitions = groups.requirePartitionStats(group, partitionIds);
         List<PartitionOffset> offsets = new ArrayList<>();
-        for (int i = 0; i < numbers.size(); i++) {
-            PartitionStats state = partitions.get(i);
+        for (int i = 0; i < partitionIds.size(); i++) {
+            PartitionStats partitionStats = partitions.get(i);
             offsets.add(new PartitionOffset(
-                    numbers.get(i), to.equals("earliest") ? state.firstOffset() : state.nextOffset()));
+                    partitionIds.get(i),
+                    to.equals("earliest") ? partitionStats.firstOffset() : partitionStats.nextOffset()));
         }
         return offsets;
     }

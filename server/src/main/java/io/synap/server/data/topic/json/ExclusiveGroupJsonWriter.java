@@ -99,7 +99,7 @@ final class ExclusiveGroupJsonWriter {
         }
         out.endArray().name("partitions").beginArray();
         @Nullable String[] owners = owners(group);
-        List<@Nullable PartitionStats> partitions = groups.allPartitions(group);
+        List<@Nullable PartitionStats> partitions = groups.findAllPartitionStats(group);
         long lag = 0;
         for (int partition = 0; partition < group.partitions(); partition++) {
             PartitionStats state = partitions.get(partition);

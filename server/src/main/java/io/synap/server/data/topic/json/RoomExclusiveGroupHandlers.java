@@ -34,7 +34,7 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
 
     RoomExclusiveGroupHandlers(TopicArgumentReader argumentReader) {
         this.argumentReader = argumentReader;
-        this.groups = argumentReader.topicService().groups();
+        this.groups = argumentReader.topicService().consumerGroups();
     }
 
     @Override
@@ -64,8 +64,8 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
                     Source.ROOM,
                     Bytes.of(room),
                     0,
-                    ExclusiveGroupHandlers.strategy(fields),
-                    ExclusiveGroupHandlers.sessionMillis(fields));
+                    ExclusiveGroupHandlers.readStrategy(fields),
+                    ExclusiveGroupHandlers.readSessionTimeoutMillis(fields));
         } else {
             requireSameSettings(existing, Bytes.of(room), fields);
         }
@@ -82,7 +82,7 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
         }
         long sessionTimeoutMillis = existing.sessionTimeoutMillis();
         boolean sameStrategy = !fields.has(SharedGroupDescriptors.STRATEGY)
-                || ExclusiveGroupHandlers.strategy(fields) == existing.strategy();
+                || ExclusiveGroupHandlers.readStrategy(fields) == existing.strategy();
         if (!sameStrategy
                 || TopicArgumentReader.millis(fields, "session_timeout", sessionTimeoutMillis)
                         != sessionTimeoutMillis) {

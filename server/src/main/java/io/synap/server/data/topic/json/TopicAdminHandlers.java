@@ -45,9 +45,9 @@ final class TopicAdminHandlers {
                 .add(TopicDescriptors.TOPIC_STATS, this::stats)
                 .add(TopicDescriptors.TOPIC_PUBLISH, call -> events.publish(call, /* compatibleApi= */ true))
                 .add(TopicDescriptors.TOPIC_CONSUME, call -> events.consume(call, /* asByteArrays= */ true))
-                .add(TopicDescriptors.TOPICS_ROUTE, this::listSummaries)
+                .add(TopicDescriptors.LIST_TOPICS_ROUTE, this::listSummaries)
                 .add(TopicDescriptors.PUBLISH_ROUTE, this::publish)
-                .add(TopicDescriptors.RECORDS_ROUTE, events::page)
+                .add(TopicDescriptors.RECORDS_ROUTE, events::consumePage)
                 .add(TopicDescriptors.CONSUME_ROUTE, this::consume);
     }
 
@@ -66,8 +66,9 @@ final class TopicAdminHandlers {
         JsonObjectReader fields = call.payload();
         int partitions = TopicArgumentReader.count(fields, TopicDescriptors.NUM_PARTITIONS.name(), PARTITIONS_DEFAULT);
         Settings requested = TopicSettingsParser.read(fields);
-        topicService.checkTopic(topic, partitions);
-        Settings settings = topicService.access().history().validateSettings(requested, StreamRoom.Config.UNBOUNDED);
+        topicService.validateNameAndPartitionCount(topic, partitions);
+        Settings settings =
+                topicService.access().history().validateAndNormalizeSettings(requested, StreamRoom.Config.UNBOUNDED);
         // False means that the request was not delegated, so this node creates the topic itself.
         if (!sharedTopicClient.create(topic, partitions, settings)) {
             argumentReader.ensureLogCapacity(partitions);
@@ -125,8 +126,8 @@ final class TopicAdminHandlers {
     }
 
     private void stats(CommandCall call) {
-        TopicState topic = topicService.topic(argumentReader.topic(call));
-        List<@Nullable PartitionStats> partitions = topicService.partitions(topic);
+        TopicState topic = topicService.requireTopic(argumentReader.topic(call));
+        List<@Nullable PartitionStats> partitions = topicService.allPartitionStats(topic);
         String topicName = TopicArgumentReader.displayName(topic.name());
         ResultEncoder out = call.out().beginObject().name("topic").text(topicName);
         out.name("num_partitions").number(topic.partitions());
@@ -137,7 +138,7 @@ final class TopicAdminHandlers {
             PartitionStats partitionStats = partitions.get(partition);
             out.beginObject().name("partition_id").number(partition);
             out.name("topic").text(topicName);
-            out.name("room").text(TopicArgumentReader.displayName(TopicService.room(topic.name(), partition)));
+            out.name("room").text(TopicArgumentReader.displayName(TopicService.partitionRoom(topic.name(), partition)));
             writeMetrics(out, partitionStats);
             out.endObject();
             firstAvailable = firstAvailable == null ? partitionStats : firstAvailable;

@@ -208,6 +208,6 @@ final class TopicArgumentReader {
     }
 
     static String displayName(Bytes name) {
-        return BinaryNameEscaper.of(name);
+        return BinaryNameEscaper.escape(name);
     }
 }

@@ -64,7 +64,7 @@ final class TopicEventHandlers {
      * @param compatibleApi true for the hivellm/synap-compatible API, which tolerates unknown fields
      */
     void publish(CommandCall call, boolean compatibleApi) {
-        TopicState topic = topicService.topic(argumentReader.topic(call));
+        TopicState topic = topicService.requireTopic(argumentReader.topic(call));
         JsonObjectReader fields = call.payload();
         boolean isSingle = !fields.has(StreamDescriptors.EVENTS);
         List<JsonObjectReader> eventFields = isSingle ? List.of(fields) : readBatch(fields);
@@ -78,11 +78,11 @@ final class TopicEventHandlers {
         topicService.beginPublish();
         String traceparent = call.traceparent();
         byPartition.forEach((partition, partitionEvents) -> {
-            var room = TopicService.room(topic.name(), partition);
+            var room = TopicService.partitionRoom(topic.name(), partition);
             var _ = topicService.addAppend(
                     room, codec.encode(room.toArray(), partitionEvents, compatibleApi, traceparent));
         });
-        if (!topicService.access().hasLogSpace(topicService.publishBytes())) {
+        if (!topicService.access().hasLogSpace(topicService.batchLogBytesMax())) {
             throw new WalFullException();
         }
         long[] firstOffsets = topicService.publish();
@@ -117,16 +117,17 @@ final class TopicEventHandlers {
         int fixedPartition = KEYLESS;
         for (int i = 0; i < partitions.length; i++) {
             JsonObjectReader event = eventFields.get(i);
-            boolean inherits =
+            boolean usesRequestPartition =
                     request.has(StreamDescriptors.PARTITION_ID) && !event.has(StreamDescriptors.PARTITION_ID);
-            partitions[i] = explicitOrKeyedPartition(topic, inherits ? request : event);
+            partitions[i] = explicitOrKeyedPartition(topic, usesRequestPartition ? request : event);
             fixedPartition = Math.max(fixedPartition, partitions[i]);
         }
         int keylessPartition = KEYLESS;
         for (int i = 0; i < partitions.length; i++) {
             if (partitions[i] == KEYLESS) {
-                keylessPartition =
-                        keylessPartition == KEYLESS ? nextPartition(call, topic, fixedPartition) : keylessPartition;
+                keylessPartition = keylessPartition == KEYLESS
+                        ? chooseKeylessPartition(call, topic, fixedPartition)
+                        : keylessPartition;
                 partitions[i] = keylessPartition;
             }
         }
@@ -140,7 +141,7 @@ final class TopicEventHandlers {
      *
      * @param fixedPartition the partition of another event of the request, or {@link #KEYLESS}
      */
-    private int nextPartition(CommandCall call, TopicState topic, int fixedPartition) {
+    private int chooseKeylessPartition(CommandCall call, TopicState topic, int fixedPartition) {
         ShardGroupTopology groups = topicService.access().groups();
         if (groups.servesAll()) {
             return Math.floorMod(roundRobin, topic.partitions());
@@ -148,11 +149,11 @@ final class TopicEventHandlers {
         // The partition must be in a given shard group if another event of the batch has determined it, or if the
         // request cannot be forwarded: it has already been forwarded, or comes from an in-process client (id 0).
         boolean isGroupFixed = fixedPartition != KEYLESS || call.isFromOtherGroup() || call.clientId() == 0;
-        int targetGroup = fixedPartition == KEYLESS ? groups.ownGroup() : owningGroup(topic, fixedPartition);
+        int targetGroup = fixedPartition == KEYLESS ? groups.ownGroup() : owningShardGroup(topic, fixedPartition);
         int partition = 0;
         for (int tried = 0; tried < topic.partitions(); tried++) {
             partition = Math.floorMod(isGroupFixed ? groupRoundRobin++ : clientRoundRobin++, topic.partitions());
-            int owner = owningGroup(topic, partition);
+            int owner = owningShardGroup(topic, partition);
             // Take a partition of the required group, or else of any group that has a leader.
             if (isGroupFixed ? owner == targetGroup : owner == groups.ownGroup() || groups.leader(owner) != null) {
                 break;
@@ -161,7 +162,7 @@ final class TopicEventHandlers {
         return partition;
     }
 
-    private int owningGroup(TopicState topic, int partition) {
+    private int owningShardGroup(TopicState topic, int partition) {
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
         return topicService.access().groups().owner(HashSlots.shardOf(room));
     }
@@ -174,7 +175,7 @@ final class TopicEventHandlers {
             }
             return requested;
         }
-        if (!event.textIfPresent(StreamDescriptors.KEY, key)) {
+        if (!event.copyTextIfPresent(StreamDescriptors.KEY, key)) {
             return KEYLESS;
         }
         return TopicPartitioner.partitionOf(key.address(), key.length(), topic.partitions());
@@ -184,12 +185,12 @@ final class TopicEventHandlers {
             ResultEncoder out, TopicState topic, int[] partitions, Map<Integer, Long> nextOffsets, boolean isSingle) {
         out.beginObject();
         if (isSingle) {
-            writeResult(out, partitions[0], nextOffsets);
+            writeResultAndAdvanceOffset(out, partitions[0], nextOffsets);
         } else {
             out.name("results").beginArray();
             for (int partition : partitions) {
                 out.beginObject();
-                writeResult(out, partition, nextOffsets);
+                writeResultAndAdvanceOffset(out, partition, nextOffsets);
                 out.endObject();
             }
             out.endArray();
@@ -197,7 +198,7 @@ final class TopicEventHandlers {
         out.name("topic").text(TopicArgumentReader.displayName(topic.name())).endObject();
     }
 
-    private static void writeResult(ResultEncoder out, int partition, Map<Integer, Long> nextOffsets) {
+    private static void writeResultAndAdvanceOffset(ResultEncoder out, int partition, Map<Integer, Long> nextOffsets) {
         // Events of one partition have consecutive offsets in request order.
         long offset = nextOffsets.merge(partition, 1L, Long::sum) - 1;
         out.name("partition_id").number(partition).name("offset").number(offset);
@@ -209,11 +210,11 @@ final class TopicEventHandlers {
      * @param asByteArrays whether payloads are returned as arrays of byte values instead of JSON
      */
     void consume(CommandCall call, boolean asByteArrays) {
-        TopicState topic = topicService.topic(argumentReader.topic(call));
+        TopicState topic = topicService.requireTopic(argumentReader.topic(call));
         int partition = argumentReader.partition(call);
-        var state = topicService.partition(topic, partition);
+        var partitionStats = topicService.partitionStats(topic, partition);
         var arguments = call.arguments();
-        long from = arguments.integer(StreamDescriptors.FROM_OFFSET, state.firstOffset());
+        long from = arguments.integer(StreamDescriptors.FROM_OFFSET, partitionStats.firstOffset());
         long waitMillis = arguments.integer(CommonCommandFields.WAIT_MS, 0);
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
         codec.respond(
@@ -225,11 +226,11 @@ final class TopicEventHandlers {
     }
 
     /** Like {@link #consume}, but with the arguments and the response format of a paged room read. */
-    void page(CommandCall call) {
-        TopicState topic = topicService.topic(argumentReader.topic(call));
+    void consumePage(CommandCall call) {
+        TopicState topic = topicService.requireTopic(argumentReader.topic(call));
         int partition = argumentReader.partition(call);
         // Throws if the topic does not have this partition.
-        var _ = topicService.partition(topic, partition);
+        var _ = topicService.partitionStats(topic, partition);
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
         codec.page(
                 call,

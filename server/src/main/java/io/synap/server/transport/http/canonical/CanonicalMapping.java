@@ -47,7 +47,7 @@ public final class CanonicalMapping {
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT or INVALID_CURSOR
      */
     public QueryString query(QueryString original) {
-        return requests.query(list == null ? original : list.forHandler(original));
+        return requests.query(list == null ? original : list.validateAndTranslateQuery(original));
     }
 
     /**
@@ -61,7 +61,7 @@ public final class CanonicalMapping {
 
     /** Whether {@link #response} changes the response to a request with this query. */
     public boolean changesResponse(@Nullable String query) {
-        return shape != null || (list != null && list.changesResponse(query));
+        return shape != null || (list != null && list.needsResponseRewrite(query));
     }
 
     /**
@@ -74,16 +74,16 @@ public final class CanonicalMapping {
     public Buffer response(ByteBuffer json, @Nullable String query) {
         JsonScanner source = new JsonScanner(json.array(), json.limit());
         Buffer translated = shape == null ? null : new ResponseTranslator(source).translate(shape);
-        if (list == null || !list.changesResponse(query)) {
+        if (list == null || !list.needsResponseRewrite(query)) {
             return translated == null ? Buffer.buffer(source.copy(0, source.length())) : translated;
         }
         JsonScanner items = translated == null ? source : new JsonScanner(translated.getBytes(), translated.length());
-        return list.page(items, QueryString.parse(query));
+        return list.rewriteResponse(items, QueryString.parse(query));
     }
 
     /** Returns the query schema, including the pagination parameters that this mapping adds. */
     public FieldSchema describeQuery(FieldSchema declared) {
-        if (list == null || !list.addsPages()) {
+        if (list == null || !list.addsPagination()) {
             return declared;
         }
         return declared.map(field -> ListMapping.OFFSET_PARAMETERS.contains(field.name()) ? field.superseded() : field)
@@ -92,10 +92,10 @@ public final class CanonicalMapping {
 
     /** Returns the response schema, including the pagination fields that this mapping adds. */
     public FieldSchema describeResponse(FieldSchema declared, boolean areRequired) {
-        if (list == null || !list.addsPages()) {
+        if (list == null || !list.addsPagination()) {
             return declared;
         }
-        Field items = list.items();
+        Field items = list.itemsField();
         FieldSchema page = FieldSchema.of(items.named(ListMapping.DATA), CommonCommandFields.PAGE_METADATA);
         return declared.map(field ->
                         field.equals(items) && !field.name().equals(ListMapping.DATA) ? field.superseded() : field)

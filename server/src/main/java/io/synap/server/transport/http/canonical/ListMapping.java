@@ -57,10 +57,10 @@ final class ListMapping {
     private static final int LIMIT_MAX = 1000;
 
     /** The response field that holds the list. */
-    private final Field items;
+    private final Field itemsField;
 
     /** Whether this class paginates the list, because the handler has no cursors. */
-    private final boolean addsPages;
+    private final boolean addsPagination;
 
     /** Whether pages are cut by index, or by ascending or descending ID. */
     private final ListOrder order;
@@ -78,19 +78,20 @@ final class ListMapping {
     /**
      * The canonical names of the timestamps that the handler cannot filter, keyed by each name that a filter may use.
      */
-    private final Map<String, String> filterableTimes = new HashMap<>();
+    private final Map<String, String> timestampFieldByFilterName = new HashMap<>();
 
-    private ListMapping(Field items, boolean addsPages, ListOrder order, FieldSchema query, FieldSchema response) {
-        this.items = items;
-        this.addsPages = addsPages;
+    private ListMapping(
+            Field itemsField, boolean addsPagination, ListOrder order, FieldSchema query, FieldSchema response) {
+        this.itemsField = itemsField;
+        this.addsPagination = addsPagination;
         this.order = order;
-        this.handlerTakesOffset = addsPages && query.names().containsAll(OFFSET_PARAMETERS);
+        this.handlerTakesOffset = addsPagination && query.names().containsAll(OFFSET_PARAMETERS);
         this.requiresTotal = response.fields().stream()
                 .filter(field -> field.name().equals(METADATA))
                 .flatMap(field ->
                         field.type() instanceof FieldSchema metadata ? metadata.fields().stream() : Stream.empty())
                 .anyMatch(field -> field.name().equals("total") && field.required());
-        if (items.type() instanceof JsonType.ArrayOf(FieldSchema item)) {
+        if (itemsField.type() instanceof JsonType.ArrayOf(FieldSchema item)) {
             item.fields().forEach(field -> registerIfTimestamp(field, query));
         }
     }
@@ -98,43 +99,43 @@ final class ListMapping {
     /** Creates the mapping of a route; returns null if the route does not return a list. */
     static @Nullable ListMapping of(CommandRoute route, FieldSchema query, FieldSchema response) {
         // A route declares a list field only if its handler has no cursors.
-        boolean addsPages = !route.listField().isEmpty();
-        if (!addsPages && !query.names().contains(CommonCommandFields.CURSOR.name())) {
+        boolean addsPagination = !route.listField().isEmpty();
+        if (!addsPagination && !query.names().contains(CommonCommandFields.CURSOR.name())) {
             return null;
         }
         return response.fields().stream()
-                .filter(field -> field.name().equals(addsPages ? route.listField() : DATA))
+                .filter(field -> field.name().equals(addsPagination ? route.listField() : DATA))
                 .filter(field -> field.type() instanceof JsonType.ArrayOf)
-                .map(items -> new ListMapping(items, addsPages, route.listOrder(), query, response))
+                .map(itemsField -> new ListMapping(itemsField, addsPagination, route.listOrder(), query, response))
                 .findFirst()
                 .orElse(null);
     }
 
     /** Records a timestamp field. If the handler cannot filter by it, this class does. */
     private void registerIfTimestamp(Field declared, FieldSchema query) {
-        Field canonical = declared.canonical();
+        Field canonical = declared.toCanonicalField();
         if (canonical == null || !canonical.name().endsWith(TimeFilter.MILLIS_SUFFIX)) {
             return;
         }
         String canonicalName = canonical.name();
         timestampFields.add(canonicalName);
         if (!query.acceptsFilters() || !query.names().contains(declared.name())) {
-            filterableTimes.put(canonicalName, canonicalName);
-            filterableTimes.put(TimeFilter.synonymOf(canonicalName), canonicalName);
+            timestampFieldByFilterName.put(canonicalName, canonicalName);
+            timestampFieldByFilterName.put(TimeFilter.synonymOf(canonicalName), canonicalName);
             // The declared name is accepted too if its value has the same unit as the canonical field.
             if (declared.spelling() instanceof Spelling.Translated translated
                     && translated.declared() == Spelling.Format.SAME) {
-                filterableTimes.put(declared.name(), canonicalName);
+                timestampFieldByFilterName.put(declared.name(), canonicalName);
             }
         }
     }
 
-    Field items() {
-        return items;
+    Field itemsField() {
+        return itemsField;
     }
 
-    boolean addsPages() {
-        return addsPages;
+    boolean addsPagination() {
+        return addsPagination;
     }
 
     /** Returns the canonical names of the items' timestamp fields. */
@@ -142,26 +143,26 @@ final class ListMapping {
         return timestampFields;
     }
 
-    /** Returns whether the response to this raw query must be rewritten by {@link #page}. */
-    boolean changesResponse(@Nullable String query) {
-        return addsPages
+    /** Returns whether the response to this raw query must be rewritten by {@link #rewriteResponse}. */
+    boolean needsResponseRewrite(@Nullable String query) {
+        return addsPagination
                 || (query != null
-                        && !filterableTimes.isEmpty()
+                        && !timestampFieldByFilterName.isEmpty()
                         && !parseTimeFilters(QueryString.parse(query)).isEmpty());
     }
 
     /** Validates the parameters that this class handles, and returns the query without them. */
-    QueryString forHandler(QueryString clientQuery) {
+    QueryString validateAndTranslateQuery(QueryString clientQuery) {
         Map<String, String> values = new LinkedHashMap<>();
         clientQuery.forEach((name, value) -> {
-            if (TimeFilter.parse(name, value, filterableTimes) == null) {
+            if (TimeFilter.parse(name, value, timestampFieldByFilterName) == null) {
                 values.put(name, value);
             }
         });
         // Remove the paging parameters. If the client sent any, validate them, and translate them for a handler that
         // takes an offset.
-        if (addsPages && values.keySet().removeAll(CommonCommandFields.PAGING.names())) {
-            String limit = Integer.toString(limit(clientQuery));
+        if (addsPagination && values.keySet().removeAll(CommonCommandFields.PAGING.names())) {
+            String limit = Integer.toString(parseLimit(clientQuery));
             String start = Long.toString(parseCursor(clientQuery).position());
             if (handlerTakesOffset && (values.put("offset", start) != null || values.put("count", limit) != null)) {
                 throw JsonObjectReader.invalid("'limit' or 'cursor' excludes 'offset' and 'count'");
@@ -173,7 +174,7 @@ final class ListMapping {
     private List<TimeFilter> parseTimeFilters(QueryString clientQuery) {
         List<TimeFilter> filters = new ArrayList<>();
         clientQuery.forEach((name, value) -> {
-            TimeFilter filter = TimeFilter.parse(name, value, filterableTimes);
+            TimeFilter filter = TimeFilter.parse(name, value, timestampFieldByFilterName);
             if (filter != null) {
                 filters.add(filter);
             }
@@ -181,7 +182,7 @@ final class ListMapping {
         return filters;
     }
 
-    private static int limit(QueryString clientQuery) {
+    private static int parseLimit(QueryString clientQuery) {
         return ListPagination.limit(clientQuery, LIMIT_DEFAULT, LIMIT_MAX);
     }
 
@@ -199,11 +200,11 @@ final class ListMapping {
      * Rewrites the handler's response: copies the other fields, filters and paginates the items, and appends the page
      * metadata.
      */
-    Buffer page(JsonScanner json, QueryString clientQuery) {
+    Buffer rewriteResponse(JsonScanner json, QueryString clientQuery) {
         List<TimeFilter> filters = parseTimeFilters(clientQuery);
         // Index the root object. A span is the byte range of a value in the JSON text.
         Map<String, Span> members = json.members(0);
-        Span array = members.remove(items.name());
+        Span array = members.remove(itemsField.name());
         List<Span> allItems = array == null ? List.of() : json.elements(array.start());
         List<Integer> matchingIndexes = IntStream.range(0, allItems.size())
                 .filter(index -> filters.stream().allMatch(filter -> filter.matches(json, allItems.get(index))))
@@ -215,7 +216,7 @@ final class ListMapping {
         Span handlerMetadata = members.remove(METADATA);
         members.forEach((name, value) -> {
             out.appendString("\"" + name + "\":");
-            if (addsPages && name.equals(CommonCommandFields.COUNT.name())) {
+            if (addsPagination && name.equals(CommonCommandFields.COUNT.name())) {
                 out.appendString(Integer.toString(matching.size()));
             } else {
                 json.appendTo(out, value.start(), value.end());
@@ -223,8 +224,8 @@ final class ListMapping {
             out.appendString(",");
         });
         // Writes all matching items under the handler's field name, unless appendPage writes that same field below.
-        if (!addsPages || !items.name().equals(DATA)) {
-            appendArrayMember(out, items.name(), json, matching);
+        if (!addsPagination || !itemsField.name().equals(DATA)) {
+            appendArrayMember(out, itemsField.name(), json, matching);
         }
         // A response has metadata only if the handler has paginated it.
         JsonNode pageMetadata = handlerMetadata == null
@@ -240,7 +241,7 @@ final class ListMapping {
         if (order != ListOrder.INDEX) {
             return appendKeysetPage(out, json, matching, clientQuery);
         }
-        int limit = limit(clientQuery);
+        int limit = parseLimit(clientQuery);
         long start = parseCursor(clientQuery).position();
         List<Span> page = matching.stream()
                 .skip(handlerTakesOffset ? 0 : start)
@@ -257,7 +258,7 @@ final class ListMapping {
 
     private JsonNode appendKeysetPage(Buffer out, JsonScanner json, List<Span> matching, QueryString clientQuery) {
         record Row(long id, Span item) {}
-        int limit = limit(clientQuery);
+        int limit = parseLimit(clientQuery);
         Cursor cursor = parseCursor(clientQuery);
         Comparator<Long> byId = order == ListOrder.ID_ASCENDING ? Comparator.naturalOrder() : Comparator.reverseOrder();
         List<Row> rowsAfterCursor = matching.stream()

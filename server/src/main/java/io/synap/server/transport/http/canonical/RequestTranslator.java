@@ -36,7 +36,7 @@ final class RequestTranslator {
             if (field.spelling() instanceof Spelling.Translated translated) {
                 targets.put(translated.name(), new Target(field.name(), translated.declared()));
             }
-            Field canonical = field.canonical();
+            Field canonical = field.toCanonicalField();
             boolean isFilter = query.acceptsFilters() && field.type().equals(JsonType.ANY);
             if (isFilter && canonical != null && canonical.name().endsWith(TimeFilter.MILLIS_SUFFIX)) {
                 Target target = targets.getOrDefault(canonical.name(), new Target(field.name(), Format.SAME));

@@ -52,7 +52,7 @@ final class ResponseShape {
     }
 
     private static @Nullable ResponseShape ofObject(FieldSchema fields) {
-        Field valueField = fields.value();
+        Field valueField = fields.singleValue();
         if (valueField != null) {
             return of(valueField.type());
         }

@@ -46,9 +46,11 @@ public final class PerformanceRoutes {
             case "json" ->
                 exchange.await(monitor.report(), result -> exchange.out().any(result));
             case "html" ->
-                exchange.await(monitor.page(), page -> {
-                    exchange.contentType("text/html; charset=utf-8").out().raw(page.getBytes(StandardCharsets.UTF_8));
-                    exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, PerformanceHtmlReport.POLICY);
+                exchange.await(monitor.htmlReport(), page -> {
+                    exchange.setContentType("text/html; charset=utf-8")
+                            .out()
+                            .raw(page.getBytes(StandardCharsets.UTF_8));
+                    exchange.addResponseHeader(HeaderNames.CONTENT_SECURITY_POLICY, PerformanceHtmlReport.POLICY);
                 });
             default -> throw JsonObjectReader.invalid("format must be json or html");
         }

@@ -74,7 +74,7 @@ public final class StaticFiles {
     /** The route of the page at this path, and that of its files at {@code /FOLDER/{file}}. */
     public List<HttpRoute> routes(String path, String summary) {
         CommandRoute files = CommandRoute.get("/" + folder + "/{file}")
-                .about("A file of the page at " + path + ".")
+                .withSummary("A file of the page at " + path + ".")
                 .produces(TYPES.values().stream().sorted().toArray(String[]::new))
                 .withPreconditions();
         return List.of(page(path, summary), new HttpRoute("server.page", files, this::serveNamed));
@@ -82,7 +82,7 @@ public final class StaticFiles {
 
     public HttpRoute page(String path, String summary) {
         CommandRoute page = CommandRoute.get(path)
-                .about(summary)
+                .withSummary(summary)
                 .produces("text/html")
                 .superseded()
                 .withPreconditions();
@@ -107,7 +107,8 @@ public final class StaticFiles {
             }
         });
         exchange.await(
-                content, file -> file.respond(exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, policy.get())));
+                content,
+                file -> file.respond(exchange.addResponseHeader(HeaderNames.CONTENT_SECURITY_POLICY, policy.get())));
     }
 
     private StaticResponseBody read(String name, String type) {

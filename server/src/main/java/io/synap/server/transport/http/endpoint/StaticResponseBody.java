@@ -29,14 +29,14 @@ public final class StaticResponseBody {
     public void respond(HttpServerExchange exchange) {
         boolean compresses = Gzip.isAccepted(exchange);
         String etagSuffix = compresses ? "-gzip" : "";
-        exchange.version(version, etagSuffix)
-                .contentType(type)
-                .replyHeader(HeaderNames.VARY, HeaderNames.VARY_ORIGIN_AND_ENCODING);
+        exchange.setVersion(version, etagSuffix)
+                .setContentType(type)
+                .addResponseHeader(HeaderNames.VARY, HeaderNames.VARY_ORIGIN_AND_ENCODING);
         String ifNoneMatch = exchange.header(HeaderNames.IF_NONE_MATCH);
         if (ifNoneMatch != null && EntityTags.matchesRepresentation(ifNoneMatch, version, etagSuffix)) {
-            exchange.status(304);
+            exchange.setStatus(304);
         } else if (compresses) {
-            exchange.replyHeader(HeaderNames.CONTENT_ENCODING, HeaderNames.GZIP)
+            exchange.addResponseHeader(HeaderNames.CONTENT_ENCODING, HeaderNames.GZIP)
                     .out()
                     .raw(compressed);
         } else {

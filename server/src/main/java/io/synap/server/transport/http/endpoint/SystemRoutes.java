@@ -73,7 +73,7 @@ public final class SystemRoutes {
         ServerAdmin.Readiness readiness = admin.readiness();
         JsonResultEncoder out = exchange.out().beginObject().name("status");
         if (!readiness.ready()) {
-            exchange.status(503);
+            exchange.setStatus(503);
         }
         out.text(readiness.ready() ? "ready" : "not ready");
         writeReason(out, readiness);
@@ -83,7 +83,7 @@ public final class SystemRoutes {
     private void metrics(HttpServerExchange exchange) {
         String accept = exchange.header(HeaderNames.ACCEPT);
         exchange.await(admin.scrape(accept == null ? "" : accept), page -> {
-            exchange.contentType(page.contentType());
+            exchange.setContentType(page.contentType());
             exchange.out().raw(page.text().getBytes(StandardCharsets.UTF_8));
         });
     }
@@ -122,7 +122,7 @@ public final class SystemRoutes {
             exchange.await(running, report -> {});
             return;
         }
-        exchange.status(202).replyHeader(HeaderNames.PREFERENCE_APPLIED, RESPOND_ASYNC);
+        exchange.setStatus(202).addResponseHeader(HeaderNames.PREFERENCE_APPLIED, RESPOND_ASYNC);
         JsonResultEncoder out = beginSuccess(exchange, name);
         out.name("message").text("started; completion is published to the room");
         out.name("request_id").text(requesterWithId.requestId());

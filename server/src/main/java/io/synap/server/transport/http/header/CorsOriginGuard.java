@@ -26,23 +26,24 @@ public final class CorsOriginGuard {
     /** The value in the allowed origins that matches every loopback origin, on any port. */
     public static final String LOOPBACK = "loopback";
 
-    private static final String LOCAL_DOMAIN = ".localhost";
+    private static final String LOCALHOST_SUFFIX = ".localhost";
     /** A host name. The quantifiers are possessive, because the group would otherwise use stack for each label. */
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9_-]++(?:\\.[A-Za-z0-9_-]++)*+");
 
     private final boolean allowsLoopback;
-    private final List<String> origins;
+    private final List<String> allowedOrigins;
     private final List<String> serverNames;
     private final boolean exposed;
 
     /**
-     * @param origins the allowed origins, as browsers send them, or {@link #LOOPBACK}
+     * @param allowedOrigins the allowed origins, as browsers send them, or {@link #LOOPBACK}
      * @param serverNames the server's host names besides loopback; {@code *.} matches any subdomain
      * @param exposed whether other machines can reach the server, in which case IP addresses are accepted as hosts
      */
-    public CorsOriginGuard(List<String> origins, List<String> serverNames, boolean exposed) {
-        this.allowsLoopback = origins.contains(LOOPBACK);
-        this.origins = origins.stream().filter(entry -> !entry.equals(LOOPBACK)).toList();
+    public CorsOriginGuard(List<String> allowedOrigins, List<String> serverNames, boolean exposed) {
+        this.allowsLoopback = allowedOrigins.contains(LOOPBACK);
+        this.allowedOrigins =
+                allowedOrigins.stream().filter(entry -> !entry.equals(LOOPBACK)).toList();
         this.serverNames = serverNames;
         this.exposed = exposed;
     }
@@ -57,7 +58,8 @@ public final class CorsOriginGuard {
      *     if the host or the origin is not allowed
      */
     @Nullable
-    public String check(HttpServerRequest request, TrustedProxies.@Nullable Sender sender, boolean isRead) {
+    public String checkHostAndOrigin(
+            HttpServerRequest request, TrustedProxies.@Nullable Sender sender, boolean isRead) {
         String requestedHost = checkHost(request, sender);
         String origin = request.getHeader(HeaderNames.ORIGIN);
         boolean allowed = origin == null
@@ -69,10 +71,10 @@ public final class CorsOriginGuard {
         return origin;
     }
 
-    /** Checks only the host, like {@link #check}, and returns the host that the client requested. */
+    /** Checks only the host, like {@link #checkHostAndOrigin}, and returns the host that the client requested. */
     @Nullable
     public String checkHost(HttpServerRequest request, TrustedProxies.@Nullable Sender sender) {
-        List<String> hosts = hosts(request);
+        List<String> hosts = hostHeaderValues(request);
         if (hosts.size() > 1 || (hosts.isEmpty() && request.version() != HttpVersion.HTTP_1_0)) {
             throw new SynapException(ErrorCode.MALFORMED, "a request must have exactly one host");
         }
@@ -89,7 +91,7 @@ public final class CorsOriginGuard {
         return requestedHost;
     }
 
-    private static List<String> hosts(HttpServerRequest request) {
+    private static List<String> hostHeaderValues(HttpServerRequest request) {
         if (request.version() != HttpVersion.HTTP_2) {
             return request.headers().getAll(HeaderNames.HOST);
         }
@@ -104,12 +106,12 @@ public final class CorsOriginGuard {
 
     private boolean isAllowedOrigin(String origin) {
         int schemeEnd = origin.indexOf("://");
-        return origins.stream().anyMatch(entry -> matches(entry, origin))
+        return allowedOrigins.stream().anyMatch(entry -> matchesWildcard(entry, origin))
                 || (allowsLoopback && schemeEnd > 0 && isLoopback(origin, schemeEnd + SCHEME_SEPARATOR_LENGTH));
     }
 
     /** Returns whether the text matches a pattern in which {@code *.} stands for one or more DNS labels. */
-    private static boolean matches(String pattern, String text) {
+    private static boolean matchesWildcard(String pattern, String text) {
         int star = pattern.indexOf("*.");
         if (star < 0) {
             return pattern.equalsIgnoreCase(text);
@@ -156,15 +158,15 @@ public final class CorsOriginGuard {
     private boolean isAllowedHost(@Nullable String host) {
         return host == null
                 || isLoopback(host, 0)
-                || origins.stream()
-                        .anyMatch(
-                                entry -> matches(entry.substring(entry.indexOf("://") + SCHEME_SEPARATOR_LENGTH), host))
-                || isServerName(host);
+                || allowedOrigins.stream()
+                        .anyMatch(entry ->
+                                matchesWildcard(entry.substring(entry.indexOf("://") + SCHEME_SEPARATOR_LENGTH), host))
+                || isServerNameOrAddress(host);
     }
 
     /** Whether a host, whatever its port, is a configured name, or an IP address under which others reach the server. */
-    private boolean isServerName(String host) {
-        int end = nameEnd(host, 0);
+    private boolean isServerNameOrAddress(String host) {
+        int end = hostNameEnd(host, 0);
         if (!hasOnlyDigitsFrom(host, end + 1)) {
             return false;
         }
@@ -173,20 +175,20 @@ public final class CorsOriginGuard {
         // through it.
         InetAddress address = exposed ? TrustedProxies.address(name) : null;
         return (address != null && !address.isAnyLocalAddress())
-                || serverNames.stream().anyMatch(entry -> matches(entry, name));
+                || serverNames.stream().anyMatch(entry -> matchesWildcard(entry, name));
     }
 
     /** Returns whether the request's host is a loopback name or address. */
     public static boolean isLoopback(HttpServerRequest request) {
-        return hosts(request).stream().allMatch(host -> isLoopback(host, 0));
+        return hostHeaderValues(request).stream().allMatch(host -> isLoopback(host, 0));
     }
 
     private static boolean isLoopback(String text, int from) {
-        int end = nameEnd(text, from);
-        boolean isLoopbackName = isName(text, from, end, "127.0.0.1")
-                || isName(text, from, end, "localhost")
-                || isName(text, from, end, "[::1]")
-                || isLocalDomain(text, from, end)
+        int end = hostNameEnd(text, from);
+        boolean isLoopbackName = rangeEqualsIgnoreCase(text, from, end, "127.0.0.1")
+                || rangeEqualsIgnoreCase(text, from, end, "localhost")
+                || rangeEqualsIgnoreCase(text, from, end, "[::1]")
+                || isLocalhostSubdomain(text, from, end)
                 || isIpv4Loopback(text, from, end);
         // The rest must be a port: "localhost:1@evil.example" names another host.
         return isLoopbackName && hasOnlyDigitsFrom(text, end + 1);
@@ -205,19 +207,19 @@ public final class CorsOriginGuard {
      * Returns the end of the host name: the index of the colon before the port, or the text's length. Colons inside
      * IPv6 brackets are skipped.
      */
-    private static int nameEnd(String text, int from) {
+    private static int hostNameEnd(String text, int from) {
         int colon = text.indexOf(':', text.startsWith("[", from) ? text.indexOf(']', from) : from);
         return colon < 0 ? text.length() : colon;
     }
 
-    private static boolean isName(String text, int from, int end, String name) {
+    private static boolean rangeEqualsIgnoreCase(String text, int from, int end, String name) {
         return end - from == name.length() && text.regionMatches(true, from, name, 0, name.length());
     }
 
     /** Names that browsers resolve to this machine without DNS (RFC 6761, section 6.3). */
-    private static boolean isLocalDomain(String text, int from, int end) {
-        int start = end - LOCAL_DOMAIN.length();
-        return start > from && text.regionMatches(true, start, LOCAL_DOMAIN, 0, LOCAL_DOMAIN.length());
+    private static boolean isLocalhostSubdomain(String text, int from, int end) {
+        int start = end - LOCALHOST_SUFFIX.length();
+        return start > from && text.regionMatches(true, start, LOCALHOST_SUFFIX, 0, LOCALHOST_SUFFIX.length());
     }
 
     /**

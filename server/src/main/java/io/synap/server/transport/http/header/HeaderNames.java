@@ -6,10 +6,10 @@ import io.vertx.core.http.HttpHeaders;
 /** Names and values of headers, encoded once. Thread-safe. */
 public final class HeaderNames {
     public static final CharSequence JSON = HttpHeaders.createOptimized("application/json");
-    public static final CharSequence BYTES = HttpHeaders.createOptimized("application/octet-stream");
+    public static final CharSequence OCTET_STREAM = HttpHeaders.createOptimized("application/octet-stream");
     public static final CharSequence OPEN_API =
             HttpHeaders.createOptimized("application/vnd.oai.openapi+json;version=3.1");
-    public static final CharSequence EVENTS = HttpHeaders.createOptimized("text/event-stream");
+    public static final CharSequence EVENT_STREAM = HttpHeaders.createOptimized("text/event-stream");
     public static final CharSequence CACHE_CONTROL = HttpHeaders.CACHE_CONTROL;
     public static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
     /** Caches may store the response, but must revalidate its ETag before each use. */
@@ -27,9 +27,9 @@ public final class HeaderNames {
 
     public static final CharSequence NO = HttpHeaders.createOptimized("no");
     public static final CharSequence AUTHORIZATION = HttpHeaders.AUTHORIZATION;
-    public static final CharSequence AUTHENTICATE = HttpHeaders.createOptimized("www-authenticate");
+    public static final CharSequence WWW_AUTHENTICATE = HttpHeaders.createOptimized("www-authenticate");
     /** The authentication challenge. It omits Basic, for which a browser would open its own login dialog. */
-    public static final CharSequence BEARER = HttpHeaders.createOptimized("Bearer realm=\"synap\"");
+    public static final CharSequence BEARER_CHALLENGE = HttpHeaders.createOptimized("Bearer realm=\"synap\"");
 
     public static final CharSequence ACCEPT = HttpHeaders.ACCEPT;
     public static final CharSequence IF_MATCH = HttpHeaders.IF_MATCH;
@@ -41,7 +41,7 @@ public final class HeaderNames {
     public static final CharSequence FORWARDED_PROTO = HttpHeaders.createOptimized("x-forwarded-proto");
     public static final CharSequence FORWARDED_HOST = HttpHeaders.createOptimized("x-forwarded-host");
     /** The token of a cluster member that forwards a request. */
-    public static final CharSequence MEMBER = HttpHeaders.createOptimized("x-synap-member");
+    public static final CharSequence MEMBER_TOKEN = HttpHeaders.createOptimized("x-synap-member");
 
     /** The epoch of the forwarding member's session, and the number of this request in it. */
     public static final CharSequence MEMBER_TICKET = HttpHeaders.createOptimized("x-synap-member-ticket");
@@ -62,13 +62,13 @@ public final class HeaderNames {
     public static final CharSequence WAITED_MILLIS = HttpHeaders.createOptimized("x-synap-waited-ms");
 
     /** Marks a WebSocket that another group has opened for one of its clients. */
-    public static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
+    public static final CharSequence INTERNAL_LINK = HttpHeaders.createOptimized("x-synap-link");
 
-    /** Tells whether the node that opened a {@link #LINK} WebSocket is in the same shard group or another one. */
-    public static final CharSequence LINK_MODE = HttpHeaders.createOptimized("x-synap-link-mode");
+    /** Tells whether the node that opened a {@link #INTERNAL_LINK} WebSocket is in the same shard group or another one. */
+    public static final CharSequence INTERNAL_LINK_MODE = HttpHeaders.createOptimized("x-synap-link-mode");
 
     /** Marks a request that a member sends again, because its first reply was lost. */
-    public static final CharSequence REPEAT = HttpHeaders.createOptimized("x-synap-repeat");
+    public static final CharSequence MEMBER_RETRY = HttpHeaders.createOptimized("x-synap-repeat");
 
     public static final CharSequence ORIGIN = HttpHeaders.ORIGIN;
     public static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
@@ -79,10 +79,10 @@ public final class HeaderNames {
     public static final CharSequence ALLOW_CREDENTIALS = HttpHeaders.ACCESS_CONTROL_ALLOW_CREDENTIALS;
     public static final CharSequence ALLOW_METHODS = HttpHeaders.ACCESS_CONTROL_ALLOW_METHODS;
     public static final CharSequence ALLOW_HEADERS = HttpHeaders.ACCESS_CONTROL_ALLOW_HEADERS;
-    public static final CharSequence MAX_AGE = HttpHeaders.ACCESS_CONTROL_MAX_AGE;
+    public static final CharSequence CORS_MAX_AGE = HttpHeaders.ACCESS_CONTROL_MAX_AGE;
     public static final CharSequence EXPOSE_HEADERS = HttpHeaders.ACCESS_CONTROL_EXPOSE_HEADERS;
     /** The response headers that a cross-origin page may read in addition to the standard ones. */
-    public static final CharSequence EXPOSED = HttpHeaders.createOptimized(
+    public static final CharSequence CORS_EXPOSED_HEADER_LIST = HttpHeaders.createOptimized(
             "etag, x-synap-version, x-synap-replicas, x-request-id, retry-after, ratelimit, ratelimit-policy,"
                     + " preference-applied, allow");
 
@@ -92,7 +92,7 @@ public final class HeaderNames {
     public static final CharSequence TRANSFER_ENCODING = HttpHeaders.TRANSFER_ENCODING;
     public static final CharSequence CONTENT_ENCODING = HttpHeaders.CONTENT_ENCODING;
     public static final CharSequence CONTENT_RANGE = HttpHeaders.CONTENT_RANGE;
-    public static final CharSequence PROBLEM = HttpHeaders.createOptimized("application/problem+json");
+    public static final CharSequence PROBLEM_JSON = HttpHeaders.createOptimized("application/problem+json");
     public static final CharSequence CONTENT_TYPE = HttpHeaders.CONTENT_TYPE;
     public static final CharSequence CONTENT_LENGTH = HttpHeaders.CONTENT_LENGTH;
     public static final CharSequence TRACEPARENT = HttpHeaders.createOptimized(RequestTracer.HEADER);
@@ -128,14 +128,14 @@ public final class HeaderNames {
     /** HSTS. It is sent without includeSubDomains, so it applies only to this host. */
     public static final CharSequence STRICT_TRANSPORT = HttpHeaders.createOptimized("strict-transport-security");
 
-    public static final CharSequence ONE_YEAR = HttpHeaders.createOptimized("max-age=31536000");
+    public static final CharSequence HSTS_ONE_YEAR = HttpHeaders.createOptimized("max-age=31536000");
     public static final CharSequence ACCEPT_ENCODING = HttpHeaders.ACCEPT_ENCODING;
     public static final CharSequence GZIP = HttpHeaders.createOptimized("gzip");
     public static final CharSequence VARY_ORIGIN_AND_ENCODING = HttpHeaders.createOptimized("origin, accept-encoding");
     public static final CharSequence CONNECTION = HttpHeaders.CONNECTION;
     public static final CharSequence UPGRADE = HttpHeaders.UPGRADE;
-    public static final CharSequence SOCKET_VERSION = HttpHeaders.createOptimized("sec-websocket-version");
-    public static final CharSequence SOCKET_PROTOCOL = HttpHeaders.createOptimized("sec-websocket-protocol");
+    public static final CharSequence WEBSOCKET_VERSION = HttpHeaders.createOptimized("sec-websocket-version");
+    public static final CharSequence WEBSOCKET_PROTOCOL = HttpHeaders.createOptimized("sec-websocket-protocol");
     public static final CharSequence CLOSE = HttpHeaders.CLOSE;
 
     private HeaderNames() {}

@@ -56,12 +56,12 @@ public final class QueryOptions {
             return body;
         }
         ObjectNode merged = JsonNodeFactory.instance.objectNode();
-        body.names().forEach(name -> merged.set(name, body.any(name)));
+        body.names().forEach(name -> merged.set(name, body.requireNode(name)));
         for (Field field : options.fields()) {
             String text = query.textOrNull(field.name());
             if (text != null) {
                 JsonNode value = value(field, text, query);
-                if (body.has(field.name()) && !body.any(field).asText().equals(value.asText())) {
+                if (body.has(field.name()) && !body.requireNode(field).asText().equals(value.asText())) {
                     throw JsonObjectReader.invalid("'" + field + "' has different values in the query and in the body");
                 }
                 merged.set(field.name(), value);

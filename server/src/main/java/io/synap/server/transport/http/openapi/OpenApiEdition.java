@@ -23,7 +23,7 @@ enum OpenApiEdition {
 
     List<Field> fields(FieldSchema declared) {
         Stream<Field> canonical =
-                declared.fields().stream().map(Field::canonical).filter(Objects::nonNull);
+                declared.fields().stream().map(Field::toCanonicalField).filter(Objects::nonNull);
         // The examples use only the declared names, so the canonical names are optional in the complete document.
         Stream<Field> all = this == CANONICAL
                 ? canonical
@@ -39,12 +39,12 @@ enum OpenApiEdition {
             case JsonType.MapOf map -> value.forEach(item -> prune(item, map.values()));
             case JsonType.AnyOf any -> prune(value, any.alternatives().getFirst());
             case FieldSchema schema -> {
-                Field valueField = schema.value();
+                Field valueField = schema.singleValue();
                 if (valueField != null) {
                     prune(value, valueField.type());
                 } else if (this == CANONICAL && value instanceof ObjectNode object) {
                     for (Field field : schema.fields()) {
-                        if (field.equals(field.canonical())) {
+                        if (field.equals(field.toCanonicalField())) {
                             prune(object.path(field.name()), field.type());
                         } else {
                             object.remove(field.name());

@@ -61,13 +61,14 @@ final class OpenApiOperationWriter {
     ObjectNode write(String id, String tag) {
         operation.put("operationId", id);
         operation.put("summary", route.summary()).putArray("tags").add(tag);
-        if (command.isNamed()) {
+        if (command.isCallableByName()) {
             operation.put("x-synap-command", command.name());
         }
         if (route.isPublic()) {
             operation.put("description", "It needs no login: its path is the secret. It ignores unknown parameters.");
         } else if (!command.isForEveryone()) {
-            String permission = command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
+            String permission =
+                    command.requiredPermissions().stream().map(Permission::text).collect(Collectors.joining("` and `"));
             // Probes the schema with an undeclared name, to find out whether it accepts any parameter.
             String unknownParametersNote = route.query().accepts("unknown") ? "It ignores unknown parameters. " : "";
             operation.put(
@@ -80,17 +81,17 @@ final class OpenApiOperationWriter {
             operation.putArray("security");
         }
         addParameters();
-        addBody();
+        addRequestBody();
         addResponses();
         return operation;
     }
 
-    private boolean isCanonical() {
+    private boolean isCanonicalEdition() {
         return schemas.edition() == OpenApiEdition.CANONICAL;
     }
 
     private FieldSchema responseSchema() {
-        return route.canonical().describeResponse(route.response(), isCanonical());
+        return route.canonical().describeResponse(route.response(), isCanonicalEdition());
     }
 
     private boolean needsLogin() {
@@ -105,14 +106,15 @@ final class OpenApiOperationWriter {
     }
 
     private void addParameters() {
-        for (String name : route.declared().variables()) {
+        for (String name : route.declared().pathVariableNames()) {
             Field variable = Objects.requireNonNull(command.pathVariable(name), command + " describes no " + name);
-            parameters().add(parameter(variable.named(name), "path").put("required", true));
+            getOrCreateParameters()
+                    .add(buildParameter(variable.named(name), "path").put("required", true));
         }
         FieldSchema query = route.canonical().describeQuery(route.query());
         schemas.edition()
-                .fields(isCanonical() ? query.and(route.canonical().timeFilters()) : query)
-                .forEach(field -> parameters().add(parameter(field, "query")));
+                .fields(isCanonicalEdition() ? query.and(route.canonical().timeFilters()) : query)
+                .forEach(field -> getOrCreateParameters().add(buildParameter(field, "query")));
         if (route.conditional()) {
             addSharedParameters("header", OpenApiSharedFields.IF_MATCH, OpenApiSharedFields.IF_NONE_MATCH);
         }
@@ -122,7 +124,7 @@ final class OpenApiOperationWriter {
         boolean isGet = route.method().equals(HttpMethod.GET);
         if (!isGet && !route.isPublic()) {
             // Listed inline, as in released versions, so that programs find it without following a reference.
-            parameters().add(parameter(DurabilityRequirement.DISK.optional(), "query"));
+            getOrCreateParameters().add(buildParameter(DurabilityRequirement.DISK.optional(), "query"));
             addSharedParameters("query", DurabilityRequirement.REPLICAS, DurabilityRequirement.TIMEOUT);
         }
         if ((isGet && command.needsData() && !route.isMutating() && !route.isPublic())
@@ -132,22 +134,23 @@ final class OpenApiOperationWriter {
         }
     }
 
-    private ArrayNode parameters() {
+    private ArrayNode getOrCreateParameters() {
         return operation.withArrayProperty("parameters");
     }
 
     private void addSharedParameters(String location, Field... shared) {
         for (Field field : shared) {
-            components.withObjectProperty("parameters").set(field.name(), parameter(field.optional(), location));
-            parameters().addObject().put("$ref", "#/components/parameters/" + field.name());
+            components.withObjectProperty("parameters").set(field.name(), buildParameter(field.optional(), location));
+            getOrCreateParameters().addObject().put("$ref", "#/components/parameters/" + field.name());
         }
     }
 
-    private ObjectNode parameter(Field field, String location) {
+    private ObjectNode buildParameter(Field field, String location) {
         // Path and query values are text, so a field of type "any" needs a concrete type.
-        JsonType fallbackType = isCanonical() && field.name().endsWith("_ms") ? JsonType.INTEGER : JsonType.STRING;
+        JsonType fallbackType =
+                isCanonicalEdition() && field.name().endsWith("_ms") ? JsonType.INTEGER : JsonType.STRING;
         ObjectNode schema = schemas.field(
-                field.type().kind().equals("any") ? field.as(fallbackType) : field, /* inRequest= */ true);
+                field.type().kind().equals("any") ? field.withType(fallbackType) : field, /* inRequest= */ true);
         ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", location);
         parameter.put("required", field.required());
         parameter.set("description", schema.remove("description"));
@@ -162,7 +165,7 @@ final class OpenApiOperationWriter {
         return parameter;
     }
 
-    private void addBody() {
+    private void addRequestBody() {
         if (route.body() == CommandRoute.Body.NONE) {
             return;
         }
@@ -181,7 +184,7 @@ final class OpenApiOperationWriter {
             content.putObject(OpenApiExample.JSON).set("schema", schema);
         }
         examples.stream()
-                .filter(example -> example.status() < 400 && isInEdition(example.request()))
+                .filter(example -> example.status() < 400 && usesOnlyEditionFields(example.request()))
                 .forEach(example -> addExample(content, example.request().media(), example.request(), example));
         if (route.body() != CommandRoute.Body.JSON) {
             content.putObject(BINARY_MEDIA_TYPE)
@@ -189,7 +192,7 @@ final class OpenApiOperationWriter {
                     .put("type", "string")
                     .put("format", "binary");
         }
-        if (isCanonical()) {
+        if (isCanonicalEdition()) {
             // Generators need a schema for each media type.
             content.forEachEntry((media, mediaEntry) -> {
                 if (!mediaEntry.has("schema")) {
@@ -205,15 +208,15 @@ final class OpenApiOperationWriter {
     }
 
     /** Returns whether an example request uses only fields that this edition documents. */
-    private boolean isInEdition(Content request) {
-        return !isCanonical()
+    private boolean usesOnlyEditionFields(Content request) {
+        return !isCanonicalEdition()
                 || !request.isJson()
                 || schemas.edition().prune(request.value(), route.request()).equals(request.value());
     }
 
     /** The example of a result, with the members that the edition has. */
     private Content adaptToEdition(Content result) {
-        if (!isCanonical() || !result.isJson()) {
+        if (!isCanonicalEdition() || !result.isJson()) {
             return result;
         }
         byte[] compact = result.value().toString().getBytes(StandardCharsets.UTF_8);
@@ -265,9 +268,10 @@ final class OpenApiOperationWriter {
                     addExample(response.withObjectProperty("content"), media, body, example);
                 }
             }
-            responses.set(name, isResult || !statusExamples.isEmpty() ? response : sharedResponse(name, response));
+            responses.set(
+                    name, isResult || !statusExamples.isEmpty() ? response : registerSharedResponse(name, response));
         }
-        responses.set("default", sharedResponse("default", errorResponse("default")));
+        responses.set("default", registerSharedResponse("default", errorResponse("default")));
     }
 
     private ObjectNode resultResponse(int status) {
@@ -321,7 +325,7 @@ final class OpenApiOperationWriter {
     }
 
     /** Stores an error response in the document's components, and returns a {@code $ref} to it. */
-    private JsonNode sharedResponse(String status, ObjectNode error) {
+    private JsonNode registerSharedResponse(String status, ObjectNode error) {
         String form = route.dialect() == ApiDialect.REST ? "Problem" : "ShortError";
         String name = (isLogShipperRoute() ? "ShipperError" : form) + "_" + status;
         components.withObjectProperty("responses").set(name, error);

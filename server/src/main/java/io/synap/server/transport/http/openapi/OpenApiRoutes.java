@@ -51,7 +51,7 @@ public final class OpenApiRoutes implements SubscriptionTransport {
     private void add(List<HttpRoute> all, OpenApiEdition edition, String path, String summary) {
         RouteHandler handler = exchange -> exchange.await(document(edition, all), body -> body.respond(exchange));
         CommandRoute route = CommandRoute.get(path)
-                .about(summary)
+                .withSummary(summary)
                 .returns(FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The OpenAPI document."))
                 .produces("application/vnd.oai.openapi+json")
                 .withPreconditions()

@@ -39,7 +39,7 @@ final class OpenApiSchemaBuilder {
      * @param inRequest true for a request, whose schema includes value limits and is inlined instead of referenced
      */
     ObjectNode body(FieldSchema fields, boolean inRequest) {
-        Field value = fields.value();
+        Field value = fields.singleValue();
         if (value != null) {
             return field(value, inRequest);
         }

@@ -68,7 +68,7 @@ public final class CaseInsensitiveNameTable<T> {
 
     /** Packs up to eight bytes into a long, and converts ASCII letters to upper case. */
     private static long packUpperCaseWord(long address, int length) {
-        long word = RawMemory.getBytes(address, length);
+        long word = RawMemory.getPartialLong(address, length);
         // Tests all eight bytes at once (SWAR). The first sum sets a byte's high bit if the byte is at least 'a', and
         // the second if it is above 'z'; ~word excludes non-ASCII bytes.
         long ascii = word & 0x7f * ONES;

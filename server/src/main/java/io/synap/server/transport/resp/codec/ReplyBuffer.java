@@ -42,16 +42,16 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     /** The number of bytes to send in the finished parts. */
     private long partBytes;
 
-    private long memoryBytes;
+    private long finishedPartsMemoryBytes;
 
     /** The memory limit for the reply of one command. */
     private long bytesMax = Long.MAX_VALUE;
 
     /**
-     * The value of {@link #memoryBytes} above which the current command exceeds its limit; Long.MAX_VALUE while the
+     * The value of {@link #finishedPartsMemoryBytes} above which the current command exceeds its limit; Long.MAX_VALUE while the
      * limit is disabled.
      */
-    private long memoryMax = Long.MAX_VALUE;
+    private long memoryLimitThreshold = Long.MAX_VALUE;
 
     /** The number of finished parts at the mark. */
     private int markPartCount;
@@ -71,7 +71,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     }
 
     /** Sets the memory that the reply of one command may take. */
-    public void limit(long commandBytesMax) {
+    public void setLimit(long commandBytesMax) {
         bytesMax = commandBytesMax;
     }
 
@@ -83,16 +83,16 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
 
     /** Enforces the {@link #limit()} from this position on, until {@link #disableLimit}. */
     void enableLimit() {
-        memoryMax = memoryBytes + (segmentEnd - segmentStart) + bytesMax;
+        memoryLimitThreshold = finishedPartsMemoryBytes + (segmentEnd - segmentStart) + bytesMax;
     }
 
     public void disableLimit() {
-        memoryMax = Long.MAX_VALUE;
+        memoryLimitThreshold = Long.MAX_VALUE;
     }
 
     /** Returns the memory that the closed parts use, without the current segment. */
-    public long memoryBytes() {
-        return memoryBytes;
+    public long finishedPartsMemoryBytes() {
+        return finishedPartsMemoryBytes;
     }
 
     public long limit() {
@@ -110,7 +110,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
      */
     public long reserve(int bytes) {
         if (segmentEnd - writeAddress < bytes) {
-            nextSegment(bytes);
+            startNextSegment(bytes);
         }
         return writeAddress;
     }
@@ -138,18 +138,19 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         }
     }
 
-    private void nextSegment(int needed) {
+    private void startNextSegment(int needed) {
         // Consecutive segments grow fourfold, up to the maximum. A segment after a large value starts minimal, because
         // often only a header follows.
         int bytes = segment != null
                 ? Math.min(SEGMENT_BYTES_MAX, 4 * segment.capacity())
                 : parts.isEmpty() ? SEGMENT_BYTES : 0;
         closeSegment();
-        if (memoryBytes > memoryMax) {
+        if (finishedPartsMemoryBytes > memoryLimitThreshold) {
             sizeLimit.onExceeded();
         }
         // The extra bytes let a value of the full segment size fit together with its RESP header and CR LF.
-        openSegment(MallocBuffer.allocate(allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), memoryBytes));
+        openSegment(MallocBuffer.allocate(
+                allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), finishedPartsMemoryBytes));
     }
 
     private void openSegment(ByteBuf buffer) {
@@ -170,7 +171,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     private void addFinishedPart(ReplyPart part) {
         parts.add(part);
         partBytes += part.bytes();
-        memoryBytes += part.memory();
+        finishedPartsMemoryBytes += part.memory();
         clearSegment();
     }
 
@@ -183,7 +184,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     /** Moves the content of another reply to the end of this one. */
     public void append(ReplyBuffer other) {
         closeSegment();
-        other.take().forEach(this::addFinishedPart);
+        other.takeParts().forEach(this::addFinishedPart);
     }
 
     /** Remembers this position for {@link #rewind}. */
@@ -207,7 +208,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     }
 
     public long bytesSinceMark() {
-        long bytes = writeAddress - segmentStart - bytesBeforeMark();
+        long bytes = writeAddress - segmentStart - markOffsetInSegment();
         for (int i = markPartCount; i < parts.size(); i++) {
             bytes += parts.get(i).bytes();
         }
@@ -215,7 +216,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     }
 
     /** The offset of the mark in its segment. */
-    private long bytesBeforeMark() {
+    private long markOffsetInSegment() {
         if (markAddress == 0) {
             return 0;
         }
@@ -229,7 +230,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     /** Copies the bytes written since the mark to a native address. */
     public void copySinceMark(long target) {
         long targetAddress = target;
-        long skipped = bytesBeforeMark();
+        long skipped = markOffsetInSegment();
         for (int i = markPartCount; i < parts.size(); i++) {
             ReplyPart part = parts.get(i);
             switch (part) {
@@ -255,13 +256,13 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         for (int last = parts.size() - 1; last > markPartCount; last--) {
             ReplyPart part = parts.remove(last);
             partBytes -= part.bytes();
-            memoryBytes -= part.memory();
+            finishedPartsMemoryBytes -= part.memory();
             part.release();
         }
         // If the mark lies inside this part, reopen it as the current segment.
         ReplyPart first = parts.remove(markPartCount);
         partBytes -= first.bytes();
-        memoryBytes -= first.memory();
+        finishedPartsMemoryBytes -= first.memory();
         if (markAddress != 0 && first instanceof ReplyPart.Text text) {
             openSegment(text.buffer());
             writeAddress = markAddress;
@@ -283,12 +284,12 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     }
 
     /** All parts in order; the caller must release them. */
-    public List<ReplyPart> take() {
+    public List<ReplyPart> takeParts() {
         closeSegment();
         List<ReplyPart> taken = parts;
         parts = new ArrayList<>();
         partBytes = 0;
-        memoryBytes = 0;
+        finishedPartsMemoryBytes = 0;
         return taken;
     }
 
@@ -309,7 +310,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         releaseSegment();
         parts.forEach(ReplyPart::release);
         parts.clear();
-        memoryBytes = 0;
+        finishedPartsMemoryBytes = 0;
         partBytes = 0;
     }
 

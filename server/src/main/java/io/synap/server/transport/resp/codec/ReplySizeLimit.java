@@ -24,7 +24,7 @@ public final class ReplySizeLimit {
     }
 
     public void beginCommand() {
-        changesBefore = access.changes();
+        changesBefore = access.effectCount();
     }
 
     /**
@@ -33,7 +33,7 @@ public final class ReplySizeLimit {
      * @throws SynapException REPLY_TOO_LARGE if the command has changed nothing
      */
     public void onExceeded() {
-        if (access.changes() == changesBefore) {
+        if (access.effectCount() == changesBefore) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE, ErrorCode.REPLY_TOO_LARGE.message() + settingHint);
         }
     }

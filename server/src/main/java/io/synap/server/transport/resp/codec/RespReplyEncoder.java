@@ -59,15 +59,15 @@ public final class RespReplyEncoder extends ReplyBuffer {
     /** Another reply with the same limit, for results whose number is not known yet. */
     public RespReplyEncoder newSibling(boolean speaksResp3) {
         RespReplyEncoder other = new RespReplyEncoder(allocator, sizeLimit);
-        other.begin(speaksResp3, limit());
+        other.beginBatch(speaksResp3, limit());
         other.enableLimit();
         return other;
     }
 
     /** Begins a batch for a client with this version of the protocol and this limit. */
-    public void begin(boolean speaksResp3, long batchBytesMax) {
+    public void beginBatch(boolean speaksResp3, long commandBytesMax) {
         resp3 = speaksResp3;
-        limit(batchBytesMax);
+        setLimit(commandBytesMax);
         disableLimit();
     }
 
@@ -77,7 +77,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     /** Passes each error reply that has a code to a listener. */
-    public void onError(Consumer<SynapException> listener) {
+    public void setErrorListener(Consumer<SynapException> listener) {
         errorListener = listener;
     }
 
@@ -135,33 +135,33 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     public void integer(long value) {
-        header(':', value);
+        writeHeader(':', value);
     }
 
     public void integer(boolean value) {
-        header(':', value ? 1 : 0);
+        writeHeader(':', value ? 1 : 0);
     }
 
     public void simple(String text) {
-        line('+', text);
+        writeLine('+', text);
     }
 
     public void array(int elements) {
-        header('*', elements);
+        writeHeader('*', elements);
     }
 
     /** Begins a map; in RESP2 it is an array of names and values. */
     public void map(int pairs) {
-        header(resp3 ? '%' : '*', resp3 ? pairs : 2L * pairs);
+        writeHeader(resp3 ? '%' : '*', resp3 ? pairs : 2L * pairs);
     }
 
     /** Begins a push message, which is not the reply to a command. */
-    public void push(int elements) {
-        header(resp3 ? '>' : '*', elements);
+    public void pushHeader(int elements) {
+        writeHeader(resp3 ? '>' : '*', elements);
     }
 
     /** Appends encoded push messages, and moves the mark behind them so that {@link #rewind} keeps them. */
-    public void push(long address, int length) {
+    public void appendEncodedPushes(long address, int length) {
         writeRaw(address, length);
         mark();
     }
@@ -179,31 +179,31 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     public void set(int elements) {
-        header(resp3 ? '~' : '*', elements);
+        writeHeader(resp3 ? '~' : '*', elements);
     }
 
     public void bulk(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        header('$', bytes.length);
+        writeHeader('$', bytes.length);
         writeRaw(bytes);
-        crLf();
+        writeCrLf();
     }
 
     public void bulk(byte[] bytes) {
-        header('$', bytes.length);
+        writeHeader('$', bytes.length);
         writeRaw(bytes);
-        crLf();
+        writeCrLf();
     }
 
     public void bulk(long address, int length) {
-        header('$', length);
+        writeHeader('$', length);
         writeRaw(address, length);
-        crLf();
+        writeCrLf();
     }
 
     /** Writes a number as a bulk string. */
-    public void decimal(long number) {
-        header('$', RespText.length(number));
+    public void bulkNumber(long number) {
+        writeHeader('$', RespText.decimalLength(number));
         long target = reserve(HEADER_BYTES_MAX);
         writeAddress = RespText.putCrLf(RespText.putLong(target, number));
     }
@@ -229,7 +229,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
     /** Writes a double that is already formatted. */
     public void doubleValue(String digits) {
         if (resp3) {
-            line(',', digits);
+            writeLine(',', digits);
         } else {
             bulk(digits);
         }
@@ -237,7 +237,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
 
     /** Writes a delivery receipt: {@code <message id>-<delivery number>}. */
     public void receipt(long id, int deliveryNumber) {
-        header('$', RespText.length(id) + 1L + RespText.length(deliveryNumber));
+        writeHeader('$', RespText.decimalLength(id) + 1L + RespText.decimalLength(deliveryNumber));
         long target = RespText.putLong(reserve(2 * HEADER_BYTES_MAX), id);
         RawMemory.putByte(target, (byte) '-');
         writeAddress = RespText.putCrLf(RespText.putLong(target + 1, deliveryNumber));
@@ -251,10 +251,10 @@ public final class RespReplyEncoder extends ReplyBuffer {
             return;
         }
         // The length includes the four-byte format prefix "txt:".
-        header('=', bytes.length + 4L);
+        writeHeader('=', bytes.length + 4L);
         writeRaw("txt:".getBytes(StandardCharsets.US_ASCII));
         writeRaw(bytes);
-        crLf();
+        writeCrLf();
     }
 
     /** Writes the value of an entry. Its shard must be locked. */
@@ -287,24 +287,24 @@ public final class RespReplyEncoder extends ReplyBuffer {
             largeValue(shard.retainLarge(entryAddress), from, length);
             return;
         }
-        header('$', length);
+        writeHeader('$', length);
         long target = reserve(length);
         KeyValueEntry.copyValue(entryAddress, from, length, target);
         writeAddress = target + length;
-        crLf();
+        writeCrLf();
     }
 
     /** Writes a range of a large value. The handle is released when it has been sent, or if this method fails. */
     public void largeValue(LargeValueHandle value, int from, int length) {
         try {
-            header('$', length);
+            writeHeader('$', length);
 
         } catch (Throwable e) {
             value.close();
             throw e;
         }
         append(new ReplyPart.LargeRange(value, from, length));
-        crLf();
+        writeCrLf();
     }
 
     public void error(SynapException error) {
@@ -325,20 +325,20 @@ public final class RespReplyEncoder extends ReplyBuffer {
         if (counters != null) {
             counters.recordError(line);
         }
-        line('-', line.replace('\r', ' ').replace('\n', ' '));
+        writeLine('-', line.replace('\r', ' ').replace('\n', ' '));
     }
 
-    private void line(char type, String text) {
+    private void writeLine(char type, String text) {
         writeRaw((type + text + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    void header(char type, long number) {
+    void writeHeader(char type, long number) {
         long target = reserve(HEADER_BYTES_MAX);
         RawMemory.putByte(target, (byte) type);
         writeAddress = RespText.putCrLf(RespText.putLong(target + 1, number));
     }
 
-    private void crLf() {
+    private void writeCrLf() {
         writeAddress = RespText.putCrLf(reserve(CRLF_BYTES));
     }
 }

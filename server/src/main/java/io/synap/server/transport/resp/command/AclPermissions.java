@@ -34,10 +34,10 @@ record AclPermissions(
         boolean deniesDangerous) {
     static final String WILDCARD = "*";
     /** The category {@code @write}. */
-    static final Set<Permission> WRITE = EnumSet.of(Permission.WRITE, Permission.CONFIGURE);
+    static final Set<Permission> WRITE_CATEGORY = EnumSet.of(Permission.WRITE, Permission.CONFIGURE);
 
     /** The permissions of the category {@code @all}. INSPECT is omitted, because READ implies it. */
-    static final Set<Permission> EVERYTHING = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
+    static final Set<Permission> ALL_CATEGORY = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
 
     /** The permissions of {@code @read} and {@code @write} together. */
     static final Set<Permission> READ_WRITE = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
@@ -45,8 +45,8 @@ record AclPermissions(
     static final List<PermissionDomain> KEY_DOMAINS =
             List.of(PermissionDomain.KV, PermissionDomain.QUEUE, PermissionDomain.STREAM);
 
-    static final AclPermissions FULL = new AclPermissions(
-            EVERYTHING,
+    static final AclPermissions UNRESTRICTED = new AclPermissions(
+            ALL_CATEGORY,
             List.of(new KeyPattern(WILDCARD, READ_WRITE)),
             List.of(WILDCARD),
             List.of(),
@@ -88,7 +88,7 @@ record AclPermissions(
         // deniesDangerous stands for the rule -@dangerous, which also removes @admin.
         return grants.stream().anyMatch(PermissionGrant::deniesDangerous)
                 ? new AclPermissions(
-                        converted.allowed(READ_WRITE),
+                        converted.restrictToCategories(READ_WRITE),
                         converted.keys,
                         converted.channels,
                         converted.otherGrants,
@@ -102,7 +102,7 @@ record AclPermissions(
      */
     private static AclPermissions fromGrants(List<PermissionGrant> grants, Set<String> keyRules) {
         if (grants.stream().anyMatch(grant -> grantsAdmin(grant, WILDCARD))) {
-            return FULL;
+            return UNRESTRICTED;
         }
         Set<PermissionGrant> unconvertedGrants = new LinkedHashSet<>(grants);
         List<KeyPattern> keys = new ArrayList<>();
@@ -154,7 +154,7 @@ record AclPermissions(
     /** Returns whether the permissions are exactly those of {@code %R~}, {@code %W~} or {@code ~}. */
     private static boolean isKeyAccessMode(Set<Permission> permissions) {
         return permissions.equals(Set.of(Permission.READ))
-                || permissions.equals(WRITE)
+                || permissions.equals(WRITE_CATEGORY)
                 || permissions.equals(READ_WRITE);
     }
 
@@ -165,26 +165,27 @@ record AclPermissions(
     }
 
     /** Converts the Redis model back to grants. */
-    List<PermissionGrant> grants() {
-        if (commands.equals(EVERYTHING)
+    List<PermissionGrant> toGrants() {
+        if (commands.equals(ALL_CATEGORY)
                 && keys.contains(new KeyPattern(WILDCARD, READ_WRITE))
                 && channels.contains(WILDCARD)) {
-            return List.of(new PermissionGrant(WILDCARD, EVERYTHING));
+            return List.of(new PermissionGrant(WILDCARD, ALL_CATEGORY));
         }
         List<PermissionGrant> grants = new ArrayList<>(otherGrants);
         for (KeyPattern keyPattern : keys) {
-            Set<Permission> allowed = allowed(keyPattern.modes());
+            Set<Permission> allowed = restrictToCategories(keyPattern.modes());
             if (!allowed.isEmpty()) {
                 grants.addAll(keyGrantsFor(keyPattern.pattern(), allowed));
             }
         }
         for (String channel : channels) {
-            if (!allowed(READ_WRITE).isEmpty()) {
-                grants.add(new PermissionGrant(PermissionDomain.PUBSUB.text() + ":" + channel, allowed(READ_WRITE)));
+            if (!restrictToCategories(READ_WRITE).isEmpty()) {
+                grants.add(new PermissionGrant(
+                        PermissionDomain.PUBSUB.text() + ":" + channel, restrictToCategories(READ_WRITE)));
             }
         }
         if (commands.contains(Permission.ADMIN)) {
-            grants.add(new PermissionGrant(PermissionDomain.ADMIN.text(), EVERYTHING));
+            grants.add(new PermissionGrant(PermissionDomain.ADMIN.text(), ALL_CATEGORY));
         }
         if (deniesDangerous) {
             grants.add(new PermissionGrant(WILDCARD, Set.of(), /* deniesDangerous= */ true));
@@ -193,7 +194,7 @@ record AclPermissions(
     }
 
     /** Returns the subset of these permissions that the command categories allow. */
-    Set<Permission> allowed(Set<Permission> modes) {
+    Set<Permission> restrictToCategories(Set<Permission> modes) {
         Set<Permission> allowed = EnumSet.noneOf(Permission.class);
         allowed.addAll(modes);
         allowed.retainAll(commands);
@@ -204,7 +205,7 @@ record AclPermissions(
      * Returns the key patterns whose access mode is unknown. They have no stored rule and are shown with {@code ~}, but
      * {@code %R~} or {@code %W~} would give the same grants.
      */
-    List<String> ambiguousKeys(Set<String> keyRules) {
+    List<String> patternsWithUnknownMode(Set<String> keyRules) {
         return commands.containsAll(READ_WRITE)
                 ? List.of()
                 : keys.stream()
@@ -218,7 +219,7 @@ record AclPermissions(
      * {@code %R} or {@code %W}. The signs are {@code -@dangerous}, or channels with more permissions than the keys
      * have. Administrators are not considered, because they can grant themselves anything.
      */
-    boolean mayHaveHadMoreCommands() {
+    boolean mayHaveUsedKeyModes() {
         return deniesDangerous
                 || otherGrants.stream()
                         .anyMatch(grant -> grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")
@@ -226,7 +227,7 @@ record AclPermissions(
     }
 
     String commandRules() {
-        if (commands.equals(EVERYTHING)) {
+        if (commands.equals(ALL_CATEGORY)) {
             return "+@all";
         }
         String categories = Stream.of(Permission.READ, Permission.WRITE, Permission.ADMIN)

@@ -20,12 +20,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the rules of one ACL SETUSER and applies them to a user's current permissions. Call {@link #add} for each
- * rule, then {@link #check} and {@link #applyTo}. A rule that this server cannot enforce exactly is refused, so that a
+ * Parses the rules of one ACL SETUSER and applies them to a user's current permissions. Call {@link #applyRule} for each
+ * rule, then {@link #validateCombination} and {@link #applyTo}. A rule that this server cannot enforce exactly is refused, so that a
  * user never has other permissions than the rules state. Confined to one thread.
  */
 final class AclRuleParser {
-    private static final String SUPPORTED =
+    private static final String SUPPORTED_RULES_MESSAGE =
             "supported are on, off, >password, <password, resetpass, ~pattern, %R~pattern, %W~pattern, allkeys,"
                 + " resetkeys, &pattern, allchannels, resetchannels, +@all, +@read, +@write, +@admin, each with - too,"
                 + " -@dangerous, allcommands, nocommands and reset";
@@ -40,7 +40,7 @@ final class AclRuleParser {
     private boolean deniesDangerous;
 
     /** A category that was added after the last {@code -@dangerous}. In Redis it would allow some dangerous commands again. */
-    private @Nullable String addedCategory;
+    private @Nullable String categoryAddedAfterDenyDangerous;
 
     /** Whether key or channel patterns were added. They have no effect without a command category. */
     private boolean addsPatterns;
@@ -52,15 +52,15 @@ final class AclRuleParser {
 
     /**
      * The user's existing key patterns whose original mode ({@code ~}, {@code %R~} or {@code %W~}) is unknown; see
-     * {@link AclPermissions#ambiguousKeys}. A pattern leaves this set when a rule repeats or resets it.
+     * {@link AclPermissions#patternsWithUnknownMode}. A pattern leaves this set when a rule repeats or resets it.
      */
     private final Set<String> ambiguousPatterns;
 
     /** Whether the rules or the stored permissions suggest that this user has {@code %R} or {@code %W} patterns. */
-    private boolean usesModes;
+    private boolean mayUseKeyModes;
 
     /** The allowed command categories, as permissions. */
-    private Set<Permission> commands = EnumSet.noneOf(Permission.class);
+    private Set<Permission> allowedCategories = EnumSet.noneOf(Permission.class);
     /** The key rules by pattern. */
     private final Map<String, KeyPattern> keys = new LinkedHashMap<>();
 
@@ -73,14 +73,14 @@ final class AclRuleParser {
     AclRuleParser(List<PermissionGrant> grants, List<String> keyRules) {
         originalPermissions = AclPermissions.of(grants, keyRules);
         if (!originalPermissions.commands().isEmpty()) {
-            commands = EnumSet.copyOf(originalPermissions.commands());
+            allowedCategories = EnumSet.copyOf(originalPermissions.commands());
         }
         originalPermissions.keys().forEach(this::mergeKeyPattern);
         channels.addAll(originalPermissions.channels());
         otherGrants.addAll(originalPermissions.otherGrants());
         deniesDangerous = originalPermissions.deniesDangerous();
-        ambiguousPatterns = new LinkedHashSet<>(originalPermissions.ambiguousKeys(Set.copyOf(keyRules)));
-        usesModes = originalPermissions.mayHaveHadMoreCommands();
+        ambiguousPatterns = new LinkedHashSet<>(originalPermissions.patternsWithUnknownMode(Set.copyOf(keyRules)));
+        mayUseKeyModes = originalPermissions.mayHaveUsedKeyModes();
     }
 
     /**
@@ -88,7 +88,7 @@ final class AclRuleParser {
      *
      * @throws SynapException INVALID_ARGUMENT if the rule is not supported
      */
-    void add(String rule) {
+    void applyRule(String rule) {
         String word = rule.toLowerCase(Locale.ROOT);
         switch (word) {
             case "on" -> enabled = true;
@@ -97,7 +97,7 @@ final class AclRuleParser {
                 password = null;
                 resetsPassword = true;
             }
-            case "allkeys" -> addKeys("~*");
+            case "allkeys" -> addKeyRule("~*");
             case "allchannels" -> addChannel(AclPermissions.WILDCARD);
             case "resetkeys" -> {
                 removeOtherGrants(AclPermissions.KEY_DOMAINS);
@@ -113,11 +113,11 @@ final class AclRuleParser {
             case PermissionGrant.DENY_DANGEROUS -> {
                 changesPermissions = true;
                 deniesDangerous = true;
-                addedCategory = null;
-                commands.remove(Permission.ADMIN);
+                categoryAddedAfterDenyDangerous = null;
+                allowedCategories.remove(Permission.ADMIN);
             }
             case "reset" -> reset();
-            default -> addPrefixedRule(rule);
+            default -> applyPrefixedRule(rule);
         }
     }
 
@@ -127,7 +127,7 @@ final class AclRuleParser {
         resetsPassword = true;
         changesPermissions = true;
         deniesDangerous = false;
-        commands.clear();
+        allowedCategories.clear();
         keys.clear();
         ambiguousPatterns.clear();
         channels.clear();
@@ -158,7 +158,7 @@ final class AclRuleParser {
         otherGrants.removeIf(grant -> grant.permissions().isEmpty());
     }
 
-    private void addPrefixedRule(String rule) {
+    private void applyPrefixedRule(String rule) {
         if (!rule.startsWith(">") && !rule.startsWith("<") && rule.chars().anyMatch(Character::isWhitespace)) {
             // ACL LIST separates rules by spaces.
             throw invalidRule(rule, "a pattern with spaces needs a grant; set it with user.change");
@@ -181,40 +181,40 @@ final class AclRuleParser {
                     removedPassword = rule.substring(1);
                 }
             }
-            case '~', '%' -> addKeys(rule);
+            case '~', '%' -> addKeyRule(rule);
             case '&' -> addChannel(rule.substring(1));
             case '+', '-' -> applyCategoryRule(rule);
-            default -> throw invalidRule(rule, SUPPORTED);
+            default -> throw invalidRule(rule, SUPPORTED_RULES_MESSAGE);
         }
     }
 
-    private void addKeys(String rule) {
+    private void addKeyRule(String rule) {
         int tilde = rule.indexOf('~');
         Set<Permission> modes = EnumSet.noneOf(Permission.class);
         for (char mode :
                 rule.substring(0, Math.max(0, tilde)).toUpperCase(Locale.ROOT).toCharArray()) {
             switch (mode) {
                 case 'R' -> modes.add(Permission.READ);
-                case 'W' -> modes.addAll(AclPermissions.WRITE);
+                case 'W' -> modes.addAll(AclPermissions.WRITE_CATEGORY);
                 case '%' -> {}
-                default -> throw invalidRule(rule, SUPPORTED);
+                default -> throw invalidRule(rule, SUPPORTED_RULES_MESSAGE);
             }
         }
         if (tilde < 0 || (tilde > 0 && modes.isEmpty())) {
-            throw invalidRule(rule, SUPPORTED);
+            throw invalidRule(rule, SUPPORTED_RULES_MESSAGE);
         }
         if (tilde == 0) {
             modes.add(Permission.READ);
-            modes.addAll(AclPermissions.WRITE);
+            modes.addAll(AclPermissions.WRITE_CATEGORY);
         }
         changesPermissions = true;
         addsPatterns = true;
-        usesModes |= !modes.equals(AclPermissions.READ_WRITE);
+        mayUseKeyModes |= !modes.equals(AclPermissions.READ_WRITE);
         String pattern = rule.substring(tilde + 1);
         // The pattern's earlier mode is unknown, so only the access that it effectively had is carried over.
         if (ambiguousPatterns.remove(pattern)) {
             keys.remove(pattern);
-            modes.addAll(originalPermissions.allowed(AclPermissions.READ_WRITE));
+            modes.addAll(originalPermissions.restrictToCategories(AclPermissions.READ_WRITE));
         }
         mergeKeyPattern(new KeyPattern(pattern, modes));
     }
@@ -235,9 +235,9 @@ final class AclRuleParser {
 
     private void applyCategoryRule(String rule) {
         Set<Permission> category = switch (rule.substring(1).toLowerCase(Locale.ROOT)) {
-            case "@all" -> AclPermissions.EVERYTHING;
+            case "@all" -> AclPermissions.ALL_CATEGORY;
             case "@read" -> EnumSet.of(Permission.READ);
-            case "@write" -> AclPermissions.WRITE;
+            case "@write" -> AclPermissions.WRITE_CATEGORY;
             case "@admin" -> EnumSet.of(Permission.ADMIN);
             default ->
                 throw invalidRule(
@@ -247,14 +247,14 @@ final class AclRuleParser {
         };
         changesPermissions = true;
         // Both +@all and -@all override an earlier -@dangerous.
-        deniesDangerous &= !category.equals(AclPermissions.EVERYTHING);
+        deniesDangerous &= !category.equals(AclPermissions.ALL_CATEGORY);
         if (rule.charAt(0) == '+') {
-            addedCategory = rule;
+            categoryAddedAfterDenyDangerous = rule;
             addsCategory = true;
-            commands.addAll(category);
+            allowedCategories.addAll(category);
         } else {
-            commands.removeAll(category);
-            if (commands.isEmpty()) {
+            allowedCategories.removeAll(category);
+            if (allowedCategories.isEmpty()) {
                 // Keys and channels of a user without commands need not be stored.
                 addsPatterns = false;
                 otherGrants.clear();
@@ -284,28 +284,33 @@ final class AclRuleParser {
      *
      * @throws SynapException INVALID_ARGUMENT if the permissions cannot be stored, or are ambiguous
      */
-    void check() {
-        if (deniesDangerous && addedCategory != null) {
+    void validateCombination() {
+        if (deniesDangerous && categoryAddedAfterDenyDangerous != null) {
             throw invalidRule(
-                    addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
+                    categoryAddedAfterDenyDangerous,
+                    "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
         }
         AclPermissions permissions = permissions();
         // Permissions are stored as pairs of a pattern and its actions, so a pattern without read or write access would
         // be lost.
         if (addsPatterns
-                && permissions.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
+                && permissions.restrictToCategories(EnumSet.allOf(Permission.class)).stream()
+                        .allMatch(Permission.ADMIN::equals)) {
             throw RespCommandContext.error(
                     "keys and channels need commands in the same ACL SETUSER: +@read, +@write or +@all");
         }
         // Adding a category could silently widen a pattern that was meant to be read-only or write-only.
-        if (usesModes
+        if (mayUseKeyModes
                 && !ambiguousPatterns.isEmpty()
-                && !originalPermissions.commands().containsAll(permissions.allowed(AclPermissions.READ_WRITE))) {
+                && !originalPermissions
+                        .commands()
+                        .containsAll(permissions.restrictToCategories(AclPermissions.READ_WRITE))) {
             throw RespCommandContext.error("the added category would apply to ~"
                     + ambiguousPatterns.iterator().next()
                     + ", which may have been given with %R or %W; repeat its rule, or begin with resetkeys");
         }
-        boolean needsPatterns = addsCategory && !commands.isEmpty() && !commands.contains(Permission.ADMIN);
+        boolean needsPatterns =
+                addsCategory && !allowedCategories.isEmpty() && !allowedCategories.contains(Permission.ADMIN);
         if (needsPatterns
                 && keys.isEmpty()
                 && channels.isEmpty()
@@ -317,7 +322,7 @@ final class AclRuleParser {
 
     private AclPermissions permissions() {
         return new AclPermissions(
-                commands, List.copyOf(keys.values()), List.copyOf(channels), otherGrants, deniesDangerous);
+                allowedCategories, List.copyOf(keys.values()), List.copyOf(channels), otherGrants, deniesDangerous);
     }
 
     /** Returns the key rules to store. Patterns whose mode is still unknown are omitted. */
@@ -334,7 +339,7 @@ final class AclRuleParser {
      */
     User applyTo(User user) {
         User changed = changesPermissions
-                ? user.withPermissions(List.of(), permissions().grants()).withKeyRules(keyRules())
+                ? user.withPermissions(List.of(), permissions().toGrants()).withKeyRules(keyRules())
                 : user;
         Boolean newEnabled = enabled;
         changed = newEnabled == null ? changed : changed.withEnabled(newEnabled);

@@ -55,14 +55,18 @@ final class RespAclCommands {
     void register(RespCommandTable table) {
         SubcommandDispatcher acl = new SubcommandDispatcher("ACL");
         acl.add("WHOAMI", 2, "Return the name of this connection's user.", RespAclCommands::whoAmI);
-        acl.add("CAT", -2, "List categories, or the commands of one.", RespAclCommands::categories);
-        acl.add("GENPASS", -2, "Return a random password.", this::newPassword);
-        acl.add("USERS", 2, "List the names of users.", AdminSubcommand.of(this::users));
-        acl.add("LIST", 2, "List users with their rules.", AdminSubcommand.of(this::list));
+        acl.add("CAT", -2, "List categories, or the commands of one.", RespAclCommands::listCategories);
+        acl.add("GENPASS", -2, "Return a random password.", this::generatePassword);
+        acl.add("USERS", 2, "List the names of users.", AdminSubcommand.of(this::listUserNames));
+        acl.add("LIST", 2, "List users with their rules.", AdminSubcommand.of(this::listUserRules));
         acl.add("GETUSER", 3, "Return the rules of a user.", AdminSubcommand.of(this::getUser));
-        acl.add("SETUSER", -3, "Create or change a user.", adminWrite(this::setUser));
-        acl.add("DELUSER", -3, "Remove users.", adminWrite(this::removeUsers));
-        acl.add("LOG", -2, "List the latest refusals, or RESET the list.", AdminSubcommand.of(RespAclCommands::log));
+        acl.add("SETUSER", -3, "Create or change a user.", asAdminWrite(this::setUser));
+        acl.add("DELUSER", -3, "Remove users.", asAdminWrite(this::removeUsers));
+        acl.add(
+                "LOG",
+                -2,
+                "List the latest refusals, or RESET the list.",
+                AdminSubcommand.of(RespAclCommands::showOrResetLog));
         acl.add(
                 "SAVE",
                 2,
@@ -75,9 +79,9 @@ final class RespAclCommands {
      * Wraps an admin subcommand that writes, so that a replica refuses it. Access control cannot, because it does not
      * see subcommands.
      */
-    private static RespCommandHandler adminWrite(RespCommandHandler handler) {
+    private static RespCommandHandler asAdminWrite(RespCommandHandler handler) {
         return AdminSubcommand.of(call -> {
-            call.access().ensureServing();
+            call.access().requireCanLogWrite();
             handler.execute(call);
         });
     }
@@ -86,7 +90,7 @@ final class RespAclCommands {
         call.reply().bulk(call.connection().client().user());
     }
 
-    private static void log(RespCommandContext call) {
+    private static void showOrResetLog(RespCommandContext call) {
         AclLog log = call.loop().shared().aclLog();
         if (call.count() > 3) {
             throw SubcommandDispatcher.wrongArguments(call, "ACL");
@@ -97,10 +101,10 @@ final class RespAclCommands {
             return;
         }
         long count = call.count() == 3 ? Math.max(0, call.integer(2)) : LOG_ENTRIES_DEFAULT;
-        log.write(call.reply(), count, call.loop().node().clock().millis());
+        log.write(call.reply(), count, call.loop().node().wallClock().millis());
     }
 
-    private static void categories(RespCommandContext call) {
+    private static void listCategories(RespCommandContext call) {
         if (call.count() > 3) {
             throw RespCommandContext.syntaxError();
         }
@@ -123,13 +127,13 @@ final class RespAclCommands {
     private static boolean isInCategory(CommandSpec spec, String category) {
         return category.equals("all")
                 || (category.equals("dangerous") && spec.isDangerous())
-                || spec.needs().stream()
+                || spec.requiredPermissions().stream()
                         .map(permission -> permission == Permission.CONFIGURE ? Permission.WRITE : permission)
                         .map(permission -> permission == Permission.INSPECT ? Permission.READ : permission)
                         .anyMatch(permission -> permission.text().equals(category));
     }
 
-    private void newPassword(RespCommandContext call) {
+    private void generatePassword(RespCommandContext call) {
         long bits = call.count() == 2 ? GENPASS_BITS_DEFAULT : call.integer(2);
         if (bits < 1 || bits > GENPASS_BITS_MAX) {
             throw RespCommandContext.error(
@@ -153,7 +157,7 @@ final class RespAclCommands {
         return accounts.guest().isValid();
     }
 
-    private void users(RespCommandContext call) {
+    private void listUserNames(RespCommandContext call) {
         List<String> names = isAuthDisabled()
                 ? List.of(DEFAULT_USER)
                 : sortedUsers().stream().map(User::name).toList();
@@ -161,15 +165,15 @@ final class RespAclCommands {
         names.forEach(call.reply()::bulk);
     }
 
-    private void list(RespCommandContext call) {
+    private void listUserRules(RespCommandContext call) {
         List<String> lines = isAuthDisabled()
                 ? List.of("user default on nopass ~* &* +@all")
-                : sortedUsers().stream().map(this::describe).toList();
+                : sortedUsers().stream().map(this::formatAclListLine).toList();
         call.reply().array(lines.size());
         lines.forEach(call.reply()::bulk);
     }
 
-    private String describe(User user) {
+    private String formatAclListLine(User user) {
         AclPermissions permissions = permissionsOf(user);
         Stream<String> rules = Stream.of(
                 "user " + user.name(),
@@ -191,7 +195,12 @@ final class RespAclCommands {
         if (user != null) {
             writeUser(call.reply(), user.enabled(), !user.password().isEmpty(), permissionsOf(user), user.roles());
         } else if (isAuthDisabled() && name.equals(DEFAULT_USER)) {
-            writeUser(call.reply(), /* enabled= */ true, /* hasPassword= */ false, AclPermissions.FULL, List.of());
+            writeUser(
+                    call.reply(),
+                    /* enabled= */ true,
+                    /* hasPassword= */ false,
+                    AclPermissions.UNRESTRICTED,
+                    List.of());
         } else {
             call.reply().nullArray();
         }
@@ -238,11 +247,12 @@ final class RespAclCommands {
         }
         // Parse once to validate the rules and get the passwords. They are parsed again below, against the user's state
         // at the time of the write.
-        AclRuleParser rules = parse(ruleTexts, accounts.directory().user(name));
+        AclRuleParser rules =
+                parseAndValidateRules(ruleTexts, accounts.directory().user(name));
         AccountWriter accountWriter = accounts.writer();
         Author author = author(call);
         CompletionStage<?> checked = rules.removedPassword()
-                .<CompletionStage<?>>map(password -> accountWriter.requirePassword(name, password))
+                .<CompletionStage<?>>map(password -> accountWriter.verifyPassword(name, password))
                 .orElse(CompletableFuture.completedStage(null));
         replyOnCompletion(
                 call,
@@ -250,16 +260,16 @@ final class RespAclCommands {
                         author,
                         name,
                         rules.password().orElse(""),
-                        user -> parse(ruleTexts, user).applyTo(user))),
+                        user -> parseAndValidateRules(ruleTexts, user).applyTo(user))),
                 (reply, _) -> reply.ok());
     }
 
-    private AclRuleParser parse(List<String> ruleTexts, @Nullable User existing) {
+    private AclRuleParser parseAndValidateRules(List<String> ruleTexts, @Nullable User existing) {
         AclRuleParser rules = existing == null
                 ? new AclRuleParser(List.of(), List.of())
                 : new AclRuleParser(accounts.directory().grantsOf(existing), existing.keyRules());
-        ruleTexts.forEach(rules::add);
-        rules.check();
+        ruleTexts.forEach(rules::applyRule);
+        rules.validateCombination();
         return rules;
     }
 

@@ -68,7 +68,7 @@ final class RespAuthCommands {
      * credential.
      */
     private static String credential(RespCommandContext call, int index) {
-        call.arguments().countCopy(index);
+        call.arguments().chargeHeapCopy(index);
         int length = Math.min(call.length(index), Authenticator.CREDENTIAL_BYTES_MAX);
         return new String(RawMemory.toArray(call.address(index), length), StandardCharsets.UTF_8);
     }
@@ -99,7 +99,7 @@ final class RespAuthCommands {
         EventExecutor loop = call.loop().eventLoop();
         SuspendedCommand suspension = connection.suspend();
         connection.blockReasons().add(RespBlockReasons.LOGGING_IN);
-        LeaderTracker leaderTracker = call.loop().node().leadership();
+        LeaderTracker leaderTracker = call.loop().node().leaderTracker();
         CompletableFuture<ClientIdentity> verified = !isFollower
                 ? firstAttempt
                 : firstAttempt.exceptionallyCompose(firstFailure -> Objects.requireNonNull(leaderTracker)
@@ -123,9 +123,9 @@ final class RespAuthCommands {
     private static void completeLogin(
             RespConnection connection, ClientIdentity identity, String user, String password) {
         connection.loop().changeIdentity(connection, identity);
-        if (connection.loop().node().leadership() != null) {
+        if (connection.loop().node().leaderTracker() != null) {
             // A cluster node keeps the credentials, to replay them when it forwards the connection to the leader.
-            connection.client().login(user, password);
+            connection.client().rememberCredentials(user, password);
         }
     }
 
@@ -189,9 +189,9 @@ final class RespAuthCommands {
             RespClientState client, boolean resp3, @Nullable String name, ReplicationRole role) {
         void applyAndReply(RespReplyEncoder reply) {
             if (name != null) {
-                client.name(name);
+                client.setName(name);
             }
-            client.resp3(resp3);
+            client.setResp3(resp3);
             reply.setProtocol(resp3);
             reply.map(7);
             reply.field("server", "redis");

@@ -40,7 +40,7 @@ final class RespClientCommands {
                 "ID",
                 2,
                 "Return the id of this connection.",
-                call -> call.reply().integer(state(call).visibleId()));
+                call -> call.reply().integer(clientState(call).visibleId()));
         client.add("INFO", 2, "Describe this connection.", this::info);
         client.add("LIST", -2, "Describe all connections.", AdminSubcommand.of(this::list));
         client.add("GETNAME", 2, "Return this connection's name.", RespClientCommands::getName);
@@ -51,7 +51,7 @@ final class RespClientCommands {
         client.add("KILL", -3, "Close connections.", AdminSubcommand.of(this::kill));
         client.add("NO-EVICT", 3, "Accepted; connections are not evicted.", RespClientCommands::acceptIgnoredSwitch);
         client.add("NO-TOUCH", 3, "Accepted; it has no effect.", RespClientCommands::acceptIgnoredSwitch);
-        client.add("REPLY", 3, "Turn replies on or off.", RespClientCommands::reply);
+        client.add("REPLY", 3, "Turn replies on or off.", RespClientCommands::setReplyMode);
         RespTrackingCommands.register(client);
         client.add("UNBLOCK", -3, "Unblock a waiting connection.", AdminSubcommand.of(this::unblock));
         client.add("PAUSE", -3, "Pause all commands, or only those that write.", AdminSubcommand.of(this::pause));
@@ -59,7 +59,7 @@ final class RespClientCommands {
         table.add(ConnectionCommandDescriptors.CLIENT, client);
     }
 
-    private static RespClientState state(RespCommandContext call) {
+    private static RespClientState clientState(RespCommandContext call) {
         return call.connection().client();
     }
 
@@ -78,7 +78,7 @@ final class RespClientCommands {
     }
 
     private static void getName(RespCommandContext call) {
-        String name = state(call).name();
+        String name = clientState(call).name();
         if (name.isEmpty()) {
             call.reply().nullBulk();
         } else {
@@ -87,16 +87,16 @@ final class RespClientCommands {
     }
 
     private static void setName(RespCommandContext call) {
-        state(call).name(checkedName(call.text(2)));
+        clientState(call).setName(checkedName(call.text(2)));
         call.reply().ok();
     }
 
     private static void setInfo(RespCommandContext call) {
         String value = requirePrintable(call.text(3), call.text(2).toLowerCase(Locale.ROOT));
         if (call.is(2, "LIB-NAME")) {
-            state(call).libraryName(value);
+            clientState(call).setLibraryName(value);
         } else if (call.is(2, "LIB-VER")) {
-            state(call).libraryVersion(value);
+            clientState(call).setLibraryVersion(value);
         } else {
             throw RespCommandContext.error("Unrecognized option '" + call.text(2) + "'");
         }
@@ -110,8 +110,8 @@ final class RespClientCommands {
         call.reply().ok();
     }
 
-    private static void reply(RespCommandContext call) {
-        if (!state(call).changeReplyMode(call.arguments())) {
+    private static void setReplyMode(RespCommandContext call) {
+        if (!clientState(call).applyClientReplyCommand(call.arguments())) {
             throw RespCommandContext.syntaxError();
         }
         if (call.is(2, "ON")) {
@@ -126,7 +126,7 @@ final class RespClientCommands {
         if (call.count() == 4 && !call.is(3, "TIMEOUT") && !call.is(3, "ERROR")) {
             throw RespCommandContext.error("CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
-        RespConnection connection = shared.connectionRegistry().byVisibleId(state(call), call.integer(2));
+        RespConnection connection = shared.connectionRegistry().byVisibleId(clientState(call), call.integer(2));
         boolean withError = call.count() == 4 && call.is(3, "ERROR");
         call.reply().integer(connection != null && connection.blockReasons().unblock(withError) ? 1 : 0);
     }
@@ -167,11 +167,11 @@ final class RespClientCommands {
     private void list(RespCommandContext call) {
         Predicate<RespClientState> filter = candidate -> true;
         if (call.count() == 4 && call.is(2, "TYPE")) {
-            filter = ofType(call, 3);
+            filter = parseTypeFilter(call, 3);
         } else if (call.count() > 3 && call.is(2, "ID")) {
             List<Long> ids = new ArrayList<>();
             for (int i = 3; i < call.count(); i++) {
-                ids.add(clientId(call, i, "Invalid client ID"));
+                ids.add(parseClientId(call, i, "Invalid client ID"));
             }
             filter = candidate -> ids.contains(candidate.id());
         } else if (call.count() != 2) {
@@ -192,7 +192,7 @@ final class RespClientCommands {
         call.reply().verbatim(text.toString());
     }
 
-    private static Predicate<RespClientState> ofType(RespCommandContext call, int argument) {
+    private static Predicate<RespClientState> parseTypeFilter(RespCommandContext call, int argument) {
         String type = call.text(argument).toLowerCase(Locale.ROOT);
         return switch (type) {
             case "normal" -> candidate -> !candidate.isSubscriber();
@@ -202,7 +202,7 @@ final class RespClientCommands {
         };
     }
 
-    private static long clientId(RespCommandContext call, int argument, String errorMessage) {
+    private static long parseClientId(RespCommandContext call, int argument, String errorMessage) {
         long id = call.integerOr(argument, 0);
         if (id < 1) {
             throw RespCommandContext.error(errorMessage);
@@ -235,7 +235,7 @@ final class RespClientCommands {
         int killed = 0;
         for (RespConnection candidate : shared.connectionRegistry().all()) {
             if (matches.test(candidate) && !(skipMe && candidate == call.connection())) {
-                close(call, candidate);
+                killConnection(call, candidate);
                 killed++;
             }
         }
@@ -273,7 +273,7 @@ final class RespClientCommands {
     private Predicate<RespConnection> parseKillFilter(RespCommandContext call, int option) {
         String value = call.text(option + 1);
         if (call.is(option, "ID")) {
-            long id = clientId(call, option + 1, "client-id should be greater than 0");
+            long id = parseClientId(call, option + 1, "client-id should be greater than 0");
             return candidate -> candidate.client().id() == id;
         }
         if (call.is(option, "ADDR")) {
@@ -283,7 +283,7 @@ final class RespClientCommands {
             return candidate -> candidate.client().localAddress().equals(value);
         }
         if (call.is(option, "TYPE")) {
-            Predicate<RespClientState> type = ofType(call, option + 1);
+            Predicate<RespClientState> type = parseTypeFilter(call, option + 1);
             return candidate -> type.test(candidate.client());
         }
         if (call.is(option, "USER")) {
@@ -305,7 +305,7 @@ final class RespClientCommands {
             }
         }
         if (target != null) {
-            close(call, target);
+            killConnection(call, target);
         } else if (shared.node()
                         .clients()
                         .disconnect(candidate -> candidate.address().equals(address))
@@ -315,7 +315,7 @@ final class RespClientCommands {
         call.reply().ok();
     }
 
-    private static void close(RespCommandContext call, RespConnection victim) {
+    private static void killConnection(RespCommandContext call, RespConnection victim) {
         if (victim == call.connection()) {
             victim.closeWhenSent();
         } else {

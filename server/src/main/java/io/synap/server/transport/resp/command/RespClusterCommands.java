@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * master of its slots, and the other members as its replicas. Confined to one event loop.
  */
 final class RespClusterCommands {
-    private static final String DISABLED = "This instance has cluster support disabled";
+    private static final String CLUSTER_DISABLED_MESSAGE = "This instance has cluster support disabled";
 
     private final DataNode node;
 
@@ -46,14 +46,18 @@ final class RespClusterCommands {
                         "MYID",
                         2,
                         "Return the id of this member.",
-                        call -> call.reply().bulk(ownId()))
+                        call -> call.reply().bulk(ownNodeId()))
                 .add("KEYSLOT", 3, "Return the slot of a key.", RespClusterCommands::keySlot)
                 .add("SLOTS", 2, "Return which members have which slots.", this::slots)
                 .add("SHARDS", 2, "Return the members with their slots.", this::shards)
                 .add("NODES", 2, "Return the members as lines of text.", this::nodes);
         table.add(ServerCommandDescriptors.CLUSTER, cluster);
-        table.add(ConnectionCommandDescriptors.READONLY, call -> setStaleReads(call, /* allowed= */ true));
-        table.add(ConnectionCommandDescriptors.READWRITE, call -> setStaleReads(call, /* allowed= */ false));
+        table.add(
+                ConnectionCommandDescriptors.READONLY,
+                call -> setStaleReadsAndMarkClusterAware(call, /* allowed= */ true));
+        table.add(
+                ConnectionCommandDescriptors.READWRITE,
+                call -> setStaleReadsAndMarkClusterAware(call, /* allowed= */ false));
         table.add(ConnectionCommandDescriptors.ASKING, call -> {
             requireLeaderTracker();
             call.reply().ok();
@@ -65,16 +69,16 @@ final class RespClusterCommands {
     }
 
     static LeaderTracker requireCluster(DataNode member) {
-        LeaderTracker leaderTracker = member.leadership();
+        LeaderTracker leaderTracker = member.leaderTracker();
         if (leaderTracker == null) {
-            throw RespCommandContext.error(DISABLED);
+            throw RespCommandContext.error(CLUSTER_DISABLED_MESSAGE);
         }
         return leaderTracker;
     }
 
-    private void setStaleReads(RespCommandContext call, boolean allowed) {
+    private void setStaleReadsAndMarkClusterAware(RespCommandContext call, boolean allowed) {
         requireLeaderTracker();
-        call.connection().client().allowsStaleReads(allowed);
+        call.connection().client().setAllowsStaleReads(allowed);
         call.connection().client().markClusterAware();
         call.reply().ok();
     }
@@ -83,15 +87,15 @@ final class RespClusterCommands {
         call.reply().integer(HashSlots.slotOf(call.address(2), call.length(2)));
     }
 
-    private String ownId() {
-        return id(node.groups().ownGroup(), requireLeaderTracker().self());
+    private String ownNodeId() {
+        return nodeId(node.groups().ownGroup(), requireLeaderTracker().self());
     }
 
     /**
      * Returns a Redis node ID of 40 hexadecimal digits. It is a hash of the group and the member name, because names
      * are unique only within a group.
      */
-    static String id(int group, String member) {
+    static String nodeId(int group, String member) {
         String name = group == ShardGroupTopology.FIRST ? member : group + " " + member;
         try {
             byte[] hash = MessageDigest.getInstance("SHA-1").digest(name.getBytes(StandardCharsets.UTF_8));
@@ -109,8 +113,8 @@ final class RespClusterCommands {
      */
     private record ShardGroupView(int group, List<Server> members, List<int[]> ranges) {
 
-        String id(Server member) {
-            return RespClusterCommands.id(group, member.name());
+        String nodeId(Server member) {
+            return RespClusterCommands.nodeId(group, member.name());
         }
 
         boolean isLeader(Server member) {
@@ -129,7 +133,8 @@ final class RespClusterCommands {
                 : Stream.concat(
                         Stream.of(leader), leaderTracker.servers().stream().filter(member -> !member.equals(leader)));
         groupViews.add(groupView(topology.ownGroup(), ownMembers));
-        topology.others().forEach(group -> groupViews.add(groupView(group, Stream.ofNullable(topology.leader(group)))));
+        topology.otherGroups()
+                .forEach(group -> groupViews.add(groupView(group, Stream.ofNullable(topology.leader(group)))));
         return groupViews;
     }
 
@@ -186,7 +191,7 @@ final class RespClusterCommands {
      *
      * @throws SynapException NO_LEADER if this node's group has no leader
      */
-    private List<ShardGroupView> groupsWithLeader(RespCommandContext call) {
+    private List<ShardGroupView> markClusterAwareAndListGroups(RespCommandContext call) {
         LeaderTracker leaderTracker = requireLeaderTracker();
         call.connection().client().markClusterAware();
         if (leaderTracker.leader() == null) {
@@ -196,7 +201,7 @@ final class RespClusterCommands {
     }
 
     private void slots(RespCommandContext call) {
-        List<ShardGroupView> groupViews = groupsWithLeader(call);
+        List<ShardGroupView> groupViews = markClusterAwareAndListGroups(call);
         RespReplyEncoder reply = call.reply();
         reply.array(groupViews.stream().mapToInt(view -> view.ranges.size()).sum());
         for (ShardGroupView groupView : groupViews) {
@@ -208,7 +213,7 @@ final class RespClusterCommands {
                     reply.array(4);
                     reply.bulk(RedisClusterAddress.host(member));
                     reply.integer(member.ports().resp());
-                    reply.bulk(groupView.id(member));
+                    reply.bulk(groupView.nodeId(member));
                     reply.map(0);
                 }
             }
@@ -216,7 +221,7 @@ final class RespClusterCommands {
     }
 
     private void shards(RespCommandContext call) {
-        List<ShardGroupView> groupViews = groupsWithLeader(call);
+        List<ShardGroupView> groupViews = markClusterAwareAndListGroups(call);
         RespReplyEncoder reply = call.reply();
         reply.array(groupViews.size());
         for (ShardGroupView groupView : groupViews) {
@@ -228,7 +233,7 @@ final class RespClusterCommands {
             reply.array(groupView.members.size());
             for (Server member : groupView.members) {
                 reply.map(7);
-                reply.field("id", groupView.id(member));
+                reply.field("id", groupView.nodeId(member));
                 reply.field("port", member.ports().resp());
                 reply.field("ip", RedisClusterAddress.host(member));
                 reply.field("endpoint", RedisClusterAddress.host(member));
@@ -241,14 +246,15 @@ final class RespClusterCommands {
 
     private void nodes(RespCommandContext call) {
         StringBuilder text = new StringBuilder();
-        for (ShardGroupView groupView : groupsWithLeader(call)) {
+        for (ShardGroupView groupView : markClusterAwareAndListGroups(call)) {
             for (Server member : groupView.members) {
                 boolean isLeader = groupView.isLeader(member);
                 StringJoiner line = new StringJoiner(" ", "", "\n");
-                line.add(groupView.id(member));
+                line.add(groupView.nodeId(member));
                 line.add(RedisClusterAddress.of(member) + "@" + member.ports().resp());
-                line.add((groupView.id(member).equals(ownId()) ? "myself," : "") + (isLeader ? "master" : "slave"));
-                line.add(isLeader ? "-" : groupView.id(groupView.members.getFirst()));
+                line.add((groupView.nodeId(member).equals(ownNodeId()) ? "myself," : "")
+                        + (isLeader ? "master" : "slave"));
+                line.add(isLeader ? "-" : groupView.nodeId(groupView.members.getFirst()));
                 // The fields are ping-sent, pong-recv, config-epoch (here the group number) and link-state.
                 line.add("0 0 " + groupView.group + " connected");
                 if (isLeader) {

@@ -45,7 +45,7 @@ final class RespConfigCommands {
     }
 
     private void get(RespCommandContext call) {
-        if (call.count() - 2 > PATTERNS_MAX || call.arguments().bytesFrom(2) > PATTERNS_BYTES_MAX) {
+        if (call.count() - 2 > PATTERNS_MAX || call.arguments().totalLengthFrom(2) > PATTERNS_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "CONFIG GET takes at most " + PATTERNS_MAX + " patterns, with " + PATTERNS_BYTES_MAX

@@ -32,8 +32,8 @@ final class RespConnectionCommands {
 
     private static void select(RespCommandContext call) {
         int database = RespKeyArguments.database(call.int32(1));
-        call.caller().client().select(database);
-        call.access().select(database);
+        call.caller().client().selectDatabase(database);
+        call.access().selectDatabase(database);
         call.reply().ok();
     }
 

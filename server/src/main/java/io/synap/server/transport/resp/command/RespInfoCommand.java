@@ -47,7 +47,7 @@ final class RespInfoCommand {
     private final RespAdminOperations admin;
 
     /** Adds the lines that other features, such as pub/sub, contribute to the stats section. */
-    private final Consumer<Map<String, Object>> familyStats;
+    private final Consumer<Map<String, Object>> featureStats;
 
     private final RespSharedState shared;
     private final RespReplicationCommands replication;
@@ -56,9 +56,9 @@ final class RespInfoCommand {
             RespSharedState shared,
             RespReplicationCommands replication,
             RespAdminOperations admin,
-            Consumer<Map<String, Object>> familyStats) {
+            Consumer<Map<String, Object>> featureStats) {
         this.admin = admin;
-        this.familyStats = familyStats;
+        this.featureStats = featureStats;
         this.replication = replication;
         this.shared = shared;
     }
@@ -88,28 +88,28 @@ final class RespInfoCommand {
                 if (!text.isEmpty()) {
                     text.append("\r\n");
                 }
-                section(section, text, call);
+                appendSection(section, text, call);
             }
         }
         call.reply().verbatim(text.toString());
     }
 
-    private void section(String name, StringBuilder text, RespCommandContext call) {
+    private void appendSection(String name, StringBuilder text, RespCommandContext call) {
         String title = name.equals("cpu") ? "CPU" : Character.toUpperCase(name.charAt(0)) + name.substring(1);
         text.append("# ").append(title).append("\r\n");
         Map<String, Object> lines = new LinkedHashMap<>();
         switch (name) {
-            case "server" -> server(lines);
-            case "clients" -> clients(lines);
-            case "memory" -> memory(lines);
-            case "persistence" -> persistence(lines);
-            case "stats" -> statistics(lines);
-            case "replication" -> replication.describe(lines);
+            case "server" -> addServerFields(lines);
+            case "clients" -> addClientFields(lines);
+            case "memory" -> addMemoryFields(lines);
+            case "persistence" -> addPersistenceFields(lines);
+            case "stats" -> addStatsFields(lines);
+            case "replication" -> replication.addInfoFields(lines);
             case "commandstats" -> shared.statistics().addCommandStats(lines);
             case "errorstats" -> shared.statistics().addErrorStats(lines);
-            case "cpu" -> cpu(lines);
-            case "cluster" -> lines.put("cluster_enabled", shared.node().leadership() == null ? 0 : 1);
-            default -> keyspace(lines, call);
+            case "cpu" -> addCpuFields(lines);
+            case "cluster" -> lines.put("cluster_enabled", shared.node().leaderTracker() == null ? 0 : 1);
+            default -> addKeyspaceFields(lines, call);
         }
         admin.info(name, lines::put);
         InfoPermissionFilter.visible(lines, call.accessFilter().permissions())
@@ -117,7 +117,7 @@ final class RespInfoCommand {
                         text.append(field).append(':').append(value).append("\r\n"));
     }
 
-    private void server(Map<String, Object> lines) {
+    private void addServerFields(Map<String, Object> lines) {
         long uptime = (shared.node().time().steadyMillis() - shared.startedMillis()) / 1000;
         lines.put("redis_version", REDIS_VERSION);
         lines.put("redis_mode", "standalone");
@@ -126,13 +126,13 @@ final class RespInfoCommand {
         lines.put("java_version", Runtime.version());
         lines.put("process_id", ProcessHandle.current().pid());
         lines.put("tcp_port", shared.port());
-        lines.put("server_time_usec", shared.node().clock().millis() * 1000);
+        lines.put("server_time_usec", shared.node().wallClock().millis() * 1000);
         lines.put("uptime_in_seconds", uptime);
         lines.put("uptime_in_days", uptime / 86_400);
         lines.put("io_threads_active", shared.loops().size());
     }
 
-    private void clients(Map<String, Object> lines) {
+    private void addClientFields(Map<String, Object> lines) {
         lines.put("connected_clients", shared.connectionRegistry().openCount());
         lines.put("cluster_connections", 0);
         lines.put("maxclients", shared.dynamicSettings().connectionsMax());
@@ -160,19 +160,19 @@ final class RespInfoCommand {
                 .count();
     }
 
-    private void memory(Map<String, Object> lines) {
+    private void addMemoryFields(Map<String, Object> lines) {
         DataNode node = shared.node();
         Runtime runtime = Runtime.getRuntime();
         long used = node.engine().usedBytes();
         long max = node.budget().maxBytes();
         lines.put("used_memory", used);
-        lines.put("used_memory_human", humanReadable(used));
+        lines.put("used_memory_human", formatMebibytes(used));
         long resident = ProcessMetrics.residentBytes();
         lines.put("used_memory_rss", resident);
-        lines.put("used_memory_rss_human", humanReadable(resident));
+        lines.put("used_memory_rss_human", formatMebibytes(resident));
         long peak = shared.statistics().peakBytes(used);
         lines.put("used_memory_peak", peak);
-        lines.put("used_memory_peak_human", humanReadable(peak));
+        lines.put("used_memory_peak_human", formatMebibytes(peak));
         lines.put(
                 "used_memory_peak_perc", RespInfoStatistics.formatTwoDecimals(100.0 * used / Math.max(1, peak)) + "%");
         lines.put("used_memory_dataset", used);
@@ -184,7 +184,7 @@ final class RespInfoCommand {
             lines.put("total_system_memory", system.getTotalMemorySize());
         }
         lines.put("maxmemory", max);
-        lines.put("maxmemory_human", humanReadable(max));
+        lines.put("maxmemory_human", formatMebibytes(max));
         lines.put("maxmemory_messages", node.budget().messagingMaxBytes());
         lines.put("maxmemory_policy", node.budget().policy().text());
         lines.put(
@@ -196,26 +196,26 @@ final class RespInfoCommand {
         lines.put("mem_allocator", "synap");
     }
 
-    private static String humanReadable(long bytes) {
+    private static String formatMebibytes(long bytes) {
         return RespInfoStatistics.formatTwoDecimals(bytes / MEBIBYTE) + "M";
     }
 
-    private void persistence(Map<String, Object> lines) {
+    private void addPersistenceFields(Map<String, Object> lines) {
         // A node without persistence reports every log position as synced.
-        boolean isPersistent = shared.node().synced() != Long.MAX_VALUE;
+        boolean isPersistent = shared.node().syncedPosition() != Long.MAX_VALUE;
         lines.put("loading", shared.node().role() == ReplicationRole.LOADING ? 1 : 0);
         lines.put("rdb_last_save_time", shared.lastSaveSeconds(admin.lastSnapshotMillis()));
         lines.put("aof_enabled", isPersistent ? 1 : 0);
         lines.put("aof_last_write_status", shared.node().failure() == null ? "ok" : "err");
     }
 
-    private void statistics(Map<String, Object> lines) {
+    private void addStatsFields(Map<String, Object> lines) {
         shared.statistics().addTotals(lines);
         lines.put("evicted_keys", shared.node().evictedKeys());
-        familyStats.accept(lines);
+        featureStats.accept(lines);
     }
 
-    private static void cpu(Map<String, Object> lines) {
+    private static void addCpuFields(Map<String, Object> lines) {
         var system = ManagementFactory.getOperatingSystemMXBean();
         if (system instanceof com.sun.management.OperatingSystemMXBean process) {
             double systemSeconds = ProcessMetrics.systemCpuSeconds();
@@ -226,7 +226,7 @@ final class RespInfoCommand {
         lines.put("available_processors", Runtime.getRuntime().availableProcessors());
     }
 
-    private void keyspace(Map<String, Object> lines, RespCommandContext call) {
+    private void addKeyspaceFields(Map<String, Object> lines, RespCommandContext call) {
         for (int database = 0; database < EncodedOperation.DATABASES; database++) {
             KeyCounts counts = KeyCounts.of(call.access(), database);
             // As in Redis, streams (rooms) count as keys. Internal rooms are excluded.

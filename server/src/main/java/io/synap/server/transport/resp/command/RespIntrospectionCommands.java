@@ -34,7 +34,7 @@ final class RespIntrospectionCommands {
             return Stream.concat(Stream.of(this), subcommands.stream());
         }
 
-        boolean accepts(int arguments) {
+        boolean acceptsArgumentCount(int arguments) {
             return arity >= 0 ? arguments == arity : arguments >= -arity;
         }
     }
@@ -58,7 +58,7 @@ final class RespIntrospectionCommands {
                 "COUNT",
                 2,
                 "Return the number of commands.",
-                call -> call.reply().integer(allCommands(call).size()));
+                call -> call.reply().integer(getOrLoadCommands(call).size()));
         subcommands.add("INFO", -2, "Describe commands.", this::info);
         subcommands.add("DOCS", -2, "Explain commands.", this::docs);
         subcommands.add("LIST", -2, "Return the names of commands.", this::list);
@@ -68,22 +68,22 @@ final class RespIntrospectionCommands {
                 -4,
                 "Return the keys of a command, and how it uses them.",
                 call -> getKeys(call, /* withFlags= */ true));
-        table.add(ServerCommandDescriptors.COMMAND_COMMAND, subcommands.defaultHandler(this::command));
+        table.add(ServerCommandDescriptors.COMMAND_COMMAND, subcommands.defaultHandler(this::describeAllCommands));
     }
 
     /** All commands. They are collected at the first use, when every family has registered its subcommands. */
-    private List<CommandInfo> allCommands(RespCommandContext call) {
+    private List<CommandInfo> getOrLoadCommands(RespCommandContext call) {
         if (allCommands.isEmpty()) {
             for (CommandSpec spec : CommandCatalogue.ALL) {
                 if (!spec.redisName().isEmpty()) {
-                    add(spec, call.loop().commands().subcommands(spec));
+                    indexCommand(spec, call.loop().commands().subcommands(spec));
                 }
             }
         }
         return allCommands;
     }
 
-    private void add(CommandSpec spec, List<SubcommandDispatcher.Subcommand> registered) {
+    private void indexCommand(CommandSpec spec, List<SubcommandDispatcher.Subcommand> registered) {
         List<CommandInfo> children = new ArrayList<>();
         for (SubcommandDispatcher.Subcommand entry : registered) {
             String name = entry.fullName();
@@ -97,20 +97,21 @@ final class RespIntrospectionCommands {
         command.withSubcommands().forEach(entry -> byName.put(entry.name(), entry));
     }
 
-    private void command(RespCommandContext call) {
-        call.reply().array(allCommands(call).size());
-        allCommands.forEach(entry -> describe(call.reply(), entry));
+    private void describeAllCommands(RespCommandContext call) {
+        call.reply().array(getOrLoadCommands(call).size());
+        allCommands.forEach(entry -> writeCommandInfo(call.reply(), entry));
     }
 
     private @Nullable CommandInfo findCommand(RespCommandContext call, int argument) {
         // Fills byName on first use.
-        var _ = allCommands(call);
-        return byName.get(call.arguments().latin1(argument, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
+        var _ = getOrLoadCommands(call);
+        return byName.get(
+                call.arguments().latin1Prefix(argument, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
     }
 
     private void info(RespCommandContext call) {
         if (call.count() == 2) {
-            command(call);
+            describeAllCommands(call);
             return;
         }
         call.reply().array(call.count() - 2);
@@ -119,7 +120,7 @@ final class RespIntrospectionCommands {
             if (requested == null) {
                 call.reply().nullBulk();
             } else {
-                describe(call.reply(), requested);
+                writeCommandInfo(call.reply(), requested);
             }
         }
     }
@@ -128,30 +129,30 @@ final class RespIntrospectionCommands {
      * Writes the ten elements of a COMMAND INFO entry: name, arity, flags, first key, last key, key step, ACL
      * categories, tips (none), key specifications and subcommands.
      */
-    private static void describe(RespReplyEncoder reply, CommandInfo command) {
+    private static void writeCommandInfo(RespReplyEncoder reply, CommandInfo command) {
         CommandSpec spec = command.spec();
         KeySpec keys = command.keys();
         reply.array(10);
         reply.bulk(command.name());
         reply.integer(command.arity());
-        reply.set(spec.flags().size() + (keys.isMovable() ? 1 : 0));
+        reply.set(spec.flags().size() + (keys.hasMovableKeys() ? 1 : 0));
         spec.flags().forEach(flag -> reply.simple(flag.text()));
-        if (keys.isMovable()) {
+        if (keys.hasMovableKeys()) {
             reply.simple("movablekeys");
         }
         reply.integer(keys.first());
         reply.integer(keys.last());
         reply.integer(keys.step());
-        List<String> categories = categories(spec);
+        List<String> categories = aclCategories(spec);
         reply.set(categories.size());
         categories.forEach(reply::simple);
         reply.set(0);
-        describeKeys(reply, spec, keys);
+        writeKeySpecs(reply, spec, keys);
         reply.array(command.subcommands().size());
-        command.subcommands().forEach(entry -> describe(reply, entry));
+        command.subcommands().forEach(entry -> writeCommandInfo(reply, entry));
     }
 
-    private static List<String> categories(CommandSpec spec) {
+    private static List<String> aclCategories(CommandSpec spec) {
         List<String> categories = new ArrayList<>();
         if (spec.has(RedisCommandFlag.WRITE)) {
             categories.add("@write");
@@ -159,8 +160,8 @@ final class RespIntrospectionCommands {
         if (spec.has(RedisCommandFlag.READONLY)) {
             categories.add("@read");
         }
-        if (!spec.family().category().isEmpty()) {
-            categories.add(spec.family().category());
+        if (!spec.family().aclCategory().isEmpty()) {
+            categories.add(spec.family().aclCategory());
         }
         if (spec.has(RedisCommandFlag.ADMIN)) {
             categories.add("@admin");
@@ -179,28 +180,28 @@ final class RespIntrospectionCommands {
      * Writes the Redis 7 key specifications: one for keys in a fixed range or after a keyword, one for keys after a
      * numkeys argument ({@code countAt}), and one for each STORE option (searched from {@code optionsAt}).
      */
-    private static void describeKeys(RespReplyEncoder reply, CommandSpec spec, KeySpec keys) {
-        boolean ranged = keys.first() > 0 || keys.isByKeyword();
+    private static void writeKeySpecs(RespReplyEncoder reply, CommandSpec spec, KeySpec keys) {
+        boolean ranged = keys.first() > 0 || keys.keysFollowKeyword();
         reply.set((ranged ? 1 : 0) + (keys.countAt() > 0 ? 1 : 0) + (keys.optionsAt() > 0 ? STORE_OPTIONS.size() : 0));
-        if (keys.isByKeyword()) {
-            describeSearch(reply, spec, keys.keyword(), 1);
+        if (keys.keysFollowKeyword()) {
+            writeFlagsAndBeginSearch(reply, spec, keys.keyword(), 1);
             // A last key of -1 with a limit of 2 means that the first half of the remaining arguments are keys, as
             // after XREAD's STREAMS.
-            describeRange(reply, /* last= */ -1, /* step= */ 1, /* limit= */ 2);
+            writeFindKeysRange(reply, /* last= */ -1, /* step= */ 1, /* limit= */ 2);
         } else if (ranged) {
-            describeSearch(reply, spec, "", keys.first());
-            describeRange(reply, keys.last() < 0 ? keys.last() : keys.last() - keys.first(), keys.step(), 0);
+            writeFlagsAndBeginSearch(reply, spec, "", keys.first());
+            writeFindKeysRange(reply, keys.last() < 0 ? keys.last() : keys.last() - keys.first(), keys.step(), 0);
         }
         if (keys.countAt() > 0) {
-            describeSearch(reply, spec, "", keys.countAt());
+            writeFlagsAndBeginSearch(reply, spec, "", keys.countAt());
             beginSpecification(reply, "find_keys", "keynum", 3);
             reply.field("keynumidx", 0);
             reply.field("firstkey", 1);
             reply.field("keystep", keys.countedStep());
         }
         for (int i = 0; keys.optionsAt() > 0 && i < STORE_OPTIONS.size(); i++) {
-            describeSearch(reply, spec, STORE_OPTIONS.get(i), keys.optionsAt());
-            describeRange(reply, /* last= */ 0, /* step= */ 1, /* limit= */ 0);
+            writeFlagsAndBeginSearch(reply, spec, STORE_OPTIONS.get(i), keys.optionsAt());
+            writeFindKeysRange(reply, /* last= */ 0, /* step= */ 1, /* limit= */ 0);
         }
     }
 
@@ -209,10 +210,10 @@ final class RespIntrospectionCommands {
      *
      * @param keyword the keyword that precedes the keys; empty if they begin at the index
      */
-    private static void describeSearch(RespReplyEncoder reply, CommandSpec spec, String keyword, int index) {
+    private static void writeFlagsAndBeginSearch(RespReplyEncoder reply, CommandSpec spec, String keyword, int index) {
         reply.map(3);
         reply.bulk("flags");
-        describeKeyFlags(reply, spec);
+        writeKeyFlags(reply, spec);
         if (keyword.isEmpty()) {
             beginSpecification(reply, "begin_search", "index", 1);
             reply.field("index", index);
@@ -224,12 +225,14 @@ final class RespIntrospectionCommands {
     }
 
     /** Writes the key flags of a command. Like the permissions, they are the same for all of its keys. */
-    private static void describeKeyFlags(RespReplyEncoder reply, CommandSpec spec) {
+    private static void writeKeyFlags(RespReplyEncoder reply, CommandSpec spec) {
         boolean writes = spec.has(RedisCommandFlag.WRITE)
                 || (spec.family() == CommandFamily.SCRIPT && !spec.has(RedisCommandFlag.READONLY));
         List<String> flags = !writes
                 ? List.of("RO", "access")
-                : spec.needs().contains(Permission.READ) ? List.of("RW", "access", "update") : List.of("RW", "update");
+                : spec.requiredPermissions().contains(Permission.READ)
+                        ? List.of("RW", "access", "update")
+                        : List.of("RW", "update");
         reply.set(flags.size());
         flags.forEach(reply::simple);
     }
@@ -240,7 +243,7 @@ final class RespIntrospectionCommands {
      * @param last the last key relative to the first, or counted from the end if negative
      * @param limit divides the remaining arguments; 0 for no limit
      */
-    private static void describeRange(RespReplyEncoder reply, int last, int step, int limit) {
+    private static void writeFindKeysRange(RespReplyEncoder reply, int last, int step, int limit) {
         beginSpecification(reply, "find_keys", "range", 3);
         reply.field("lastkey", last);
         reply.field("keystep", step);
@@ -258,7 +261,7 @@ final class RespIntrospectionCommands {
     private void docs(RespCommandContext call) {
         List<CommandInfo> requested = new ArrayList<>();
         if (call.count() == 2) {
-            requested.addAll(allCommands(call));
+            requested.addAll(getOrLoadCommands(call));
         }
         for (int i = 2; i < call.count(); i++) {
             CommandInfo command = findCommand(call, i);
@@ -273,13 +276,13 @@ final class RespIntrospectionCommands {
             reply.map(3);
             reply.field("summary", entry.summary());
             reply.field("since", "1.0.0");
-            reply.field("group", entry.spec().family().group());
+            reply.field("group", entry.spec().family().docsGroup());
         }
     }
 
     private void list(RespCommandContext call) {
-        Predicate<CommandInfo> filter = call.count() == 2 ? _ -> true : filter(call);
-        List<CommandInfo> listed = allCommands(call).stream()
+        Predicate<CommandInfo> filter = call.count() == 2 ? _ -> true : parseListFilter(call);
+        List<CommandInfo> listed = getOrLoadCommands(call).stream()
                 .flatMap(CommandInfo::withSubcommands)
                 .filter(filter)
                 .toList();
@@ -287,7 +290,7 @@ final class RespIntrospectionCommands {
         listed.forEach(entry -> call.reply().bulk(entry.name()));
     }
 
-    private static Predicate<CommandInfo> filter(RespCommandContext call) {
+    private static Predicate<CommandInfo> parseListFilter(RespCommandContext call) {
         if (call.count() != 5 || !call.is(2, "FILTERBY")) {
             throw RespCommandContext.syntaxError();
         }
@@ -298,7 +301,7 @@ final class RespIntrospectionCommands {
         }
         if (call.is(3, "ACLCAT")) {
             String category = "@" + value;
-            return entry -> categories(entry.spec()).contains(category);
+            return entry -> aclCategories(entry.spec()).contains(category);
         }
         if (call.is(3, "MODULE")) {
             return _ -> false;
@@ -320,12 +323,12 @@ final class RespIntrospectionCommands {
             throw RespCommandContext.error("The command has no key arguments");
         }
         int count = call.count() - 2;
-        if (!requested.accepts(count)) {
+        if (!requested.acceptsArgumentCount(count)) {
             throw RespCommandContext.error("Invalid number of arguments specified for command");
         }
         List<Integer> keyIndexes = RespKeyArguments.keys(keys, call.arguments(), 2);
         // A script may have no keys.
-        if (keyIndexes.isEmpty() && !requested.spec().family().group().equals("scripting")) {
+        if (keyIndexes.isEmpty() && !requested.spec().family().docsGroup().equals("scripting")) {
             throw RespCommandContext.error("Invalid arguments specified for command");
         }
         RespArguments arguments = call.arguments();
@@ -336,7 +339,7 @@ final class RespIntrospectionCommands {
             }
             call.reply().bulk(arguments.address(index), arguments.length(index));
             if (withFlags) {
-                describeKeyFlags(call.reply(), requested.spec());
+                writeKeyFlags(call.reply(), requested.spec());
             }
         }
     }

@@ -114,7 +114,7 @@ public final class RespReplicationCommands {
      */
     private void replConf(RespCommandContext call) {
         if (call.is(1, RespLeaderForwarder.FORWARDED) && (call.count() == 8 || call.count() == 9)) {
-            acceptForwarded(call);
+            acceptForwardedConnection(call);
             return;
         }
         if (call.is(1, RespLeaderForwarder.HEARTBEAT) && call.count() == 4) {
@@ -135,7 +135,7 @@ public final class RespReplicationCommands {
         if (call.is(1, RespLeaderForwarder.ORIGIN) && call.count() == 5) {
             var _ = authenticateMember(call);
             requireLeader();
-            call.connection().client().origin(new RespClientState.Origin(call.text(3), call.integer(4)));
+            call.connection().client().setOrigin(new RespClientState.Origin(call.text(3), call.integer(4)));
             call.reply().ok();
             return;
         }
@@ -147,7 +147,7 @@ public final class RespReplicationCommands {
     }
 
     private LeaderTracker authenticateMember(RespCommandContext call) {
-        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker leaderTracker = node.leaderTracker();
         if (leaderTracker == null || !leaderTracker.isValidToken(call.text(2))) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
         }
@@ -161,7 +161,7 @@ public final class RespReplicationCommands {
     }
 
     /** Accepts a client connection that another member forwards, and applies the client's address and session state. */
-    private void acceptForwarded(RespCommandContext call) {
+    private void acceptForwardedConnection(RespCommandContext call) {
         MemberSessionTable sessions = authenticateMember(call).sessionTable();
         requireLeader();
         // Bind the connection to the optional ticket, so that revoking the ticket closes it.
@@ -172,11 +172,12 @@ public final class RespReplicationCommands {
             throw new SynapException(ErrorCode.NO_LEADER, "the ticket of the forwarding member is not valid any more");
         }
         RespClientState client = call.connection().client();
+        // Arguments 3 to 7 are the client's address, RESP version, name, library name and library version.
         client.markForwarded(call.text(3));
-        client.resp3(call.is(4, "3"));
-        client.name(call.text(5));
-        client.libraryName(call.text(6));
-        client.libraryVersion(call.text(7));
+        client.setResp3(call.is(4, "3"));
+        client.setName(call.text(5));
+        client.setLibraryName(call.text(6));
+        client.setLibraryVersion(call.text(7));
         call.reply().ok();
     }
 
@@ -228,7 +229,7 @@ public final class RespReplicationCommands {
     }
 
     /** Adds the lines of INFO. */
-    void describe(Map<String, Object> lines) {
+    void addInfoFields(Map<String, Object> lines) {
         ReplicationStatusReport state = replication.state();
         PrimaryStatus primary = state.primary();
         PeerAddress address = state.primaryAddress();
@@ -238,7 +239,7 @@ public final class RespReplicationCommands {
             lines.put("role", "slave");
             lines.put("master_host", address.host());
             lines.put("master_port", address.port());
-            describePrimaryLink(primary, state.role(), lines);
+            addPrimaryLinkFields(primary, state.role(), lines);
             lines.put("slave_read_repl_offset", state.operations());
             lines.put("slave_repl_offset", state.operations());
             lines.put("slave_priority", 100);
@@ -253,7 +254,7 @@ public final class RespReplicationCommands {
                     "slave" + i,
                     "ip=" + host(replica) + ",port=" + replica.clientPorts().resp() + ",state="
                             + (replica.stage() == ReplicaStatus.Stage.STREAMING ? "online" : "send_bulk") + ",offset="
-                            + replica.operations() + ",lag=" + seconds(replica.silentMillis()));
+                            + replica.operations() + ",lag=" + toSecondsOrNever(replica.silentMillis()));
         }
         lines.put("master_failover_state", "no-failover");
         // A history ID corresponds to Redis's replication ID. A promotion branches the history; its parent is shown as
@@ -267,25 +268,25 @@ public final class RespReplicationCommands {
         lines.put("second_repl_offset", branch == null ? -1 : branch.branch().total() + 1);
     }
 
-    private static void describePrimaryLink(PrimaryStatus primary, ReplicationRole role, Map<String, Object> lines) {
+    private static void addPrimaryLinkFields(PrimaryStatus primary, ReplicationRole role, Map<String, Object> lines) {
         boolean up = primary.stage() == PrimaryStatus.Stage.STREAMING && role != ReplicationRole.LOADING;
         boolean copying = primary.stage() == PrimaryStatus.Stage.COPYING;
         lines.put("master_link_status", up ? "up" : "down");
-        lines.put("master_last_io_seconds_ago", up ? seconds(primary.silentMillis()) : -1);
+        lines.put("master_last_io_seconds_ago", up ? toSecondsOrNever(primary.silentMillis()) : -1);
         lines.put("master_sync_in_progress", copying ? 1 : 0);
         if (copying) {
             lines.put("master_sync_total_bytes", primary.copyBytes());
             lines.put("master_sync_read_bytes", primary.copiedBytes());
             lines.put("master_sync_left_bytes", primary.copyBytes() - primary.copiedBytes());
-            lines.put("master_sync_last_io_seconds_ago", seconds(primary.silentMillis()));
+            lines.put("master_sync_last_io_seconds_ago", toSecondsOrNever(primary.silentMillis()));
         }
         if (!up) {
-            lines.put("master_link_down_since_seconds", seconds(primary.silentMillis()));
+            lines.put("master_link_down_since_seconds", toSecondsOrNever(primary.silentMillis()));
         }
     }
 
     /** Converts milliseconds to seconds. A negative value, which means "never", becomes -1. */
-    private static long seconds(long millis) {
+    private static long toSecondsOrNever(long millis) {
         return millis < 0 ? -1 : TimeUnit.MILLISECONDS.toSeconds(millis);
     }
 }

@@ -155,7 +155,7 @@ final class RespSentinelCommands {
     }
 
     private String id(Server member) {
-        return RespClusterCommands.id(node.groups().ownGroup(), member.name());
+        return RespClusterCommands.nodeId(node.groups().ownGroup(), member.name());
     }
 
     private static void writeAll(RespReplyEncoder reply, List<Map<String, Object>> members) {

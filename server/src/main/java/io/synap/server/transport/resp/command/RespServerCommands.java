@@ -62,7 +62,7 @@ final class RespServerCommands {
     }
 
     private void time(RespCommandContext call) {
-        Instant now = shared.node().clock().instant();
+        Instant now = shared.node().wallClock().instant();
         call.reply().array(2);
         call.reply().bulk(Long.toString(now.getEpochSecond()));
         call.reply().bulk(Integer.toString(now.getNano() / 1000));

@@ -66,7 +66,7 @@ final class RespTrackingCommands {
             Options options = new Options(mode, allPrefixes, flags.contains("NOLOOP"), redirect);
             ClientTrackingState tracking =
                     current == null ? new ClientTrackingState(call.connection(), options) : current;
-            client.tracking(tracking);
+            client.setTracking(tracking);
             tracking.start(options);
         } else {
             throw RespCommandContext.syntaxError();

@@ -31,7 +31,7 @@ final class RespTransactionCommands {
             call.reply().error("ERR MULTI calls can not be nested");
             return;
         }
-        client.transaction(new MultiExecTransaction());
+        client.setTransaction(new MultiExecTransaction());
         call.reply().ok();
     }
 
@@ -45,7 +45,7 @@ final class RespTransactionCommands {
         if (transaction.hasFailed()) {
             call.reply().error("EXECABORT Transaction discarded because of previous errors.");
         } else {
-            transaction.execute(call, client.watch());
+            transaction.execute(call, client.watchedKeys());
         }
         if (!call.isPostponed()) {
             client.endTransaction();
@@ -69,12 +69,12 @@ final class RespTransactionCommands {
         }
         for (int i = 1; i < call.count(); i++) {
             // Checks each key's length and permission before any key is watched.
-            var _ = call.key(i);
+            var _ = call.checkedKeyAddress(i);
         }
-        WatchedKeys watch = client.watch();
+        WatchedKeys watch = client.watchedKeys();
         if (watch == null) {
             watch = new WatchedKeys(call.loop().node());
-            client.watch(watch);
+            client.setWatchedKeys(watch);
         }
         for (int i = 1; i < call.count(); i++) {
             boolean seesRoom = client.identity()

@@ -47,7 +47,7 @@ final class RespWaitCommands {
             throw RespCommandContext.error("WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
         }
         if (local == 1) {
-            var _ = call.access().syncLastWrite();
+            var _ = call.access().requestSyncOfLastWrite();
         }
         new Wait(call, local == 1, requiredReplicas, /* onDisk= */ true).begin(call, timeout);
     }
@@ -60,7 +60,7 @@ final class RespWaitCommands {
 
     /** Returns whether the node has a write-ahead log. Without one, it reports every position as synced. */
     private boolean isPersistent() {
-        return node.synced() != Long.MAX_VALUE;
+        return node.syncedPosition() != Long.MAX_VALUE;
     }
 
     /** One WAIT or WAITAOF command in progress. */
@@ -99,7 +99,7 @@ final class RespWaitCommands {
         }
 
         private boolean isLocalSyncSatisfied() {
-            return !local || node.synced() >= position;
+            return !local || node.syncedPosition() >= position;
         }
 
         private boolean isReplicated() {
@@ -128,7 +128,7 @@ final class RespWaitCommands {
             int ackCount = ackBarrier().ackCount(position, onDisk);
             if (onDisk) {
                 reply.array(2);
-                reply.integer(isPersistent() && node.synced() >= position);
+                reply.integer(isPersistent() && node.syncedPosition() >= position);
             }
             reply.integer(ackCount);
         }

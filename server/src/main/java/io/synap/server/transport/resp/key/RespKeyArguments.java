@@ -40,7 +40,7 @@ public final class RespKeyArguments {
         int count = arguments.count();
         int first = nameIndex + keys.first();
         int last = Math.min(count - 1, keys.last() < 0 ? count + keys.last() : nameIndex + keys.last());
-        if (keys.isByKeyword()) {
+        if (keys.keysFollowKeyword()) {
             int keyword = nameIndex + 1;
             while (keyword < count && !arguments.is(keyword, keys.keyword())) {
                 // Skips the two names after GROUP, because either could equal the keyword.

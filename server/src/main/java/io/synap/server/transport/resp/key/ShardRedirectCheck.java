@@ -34,7 +34,7 @@ public final class ShardRedirectCheck {
             return false;
         }
         try {
-            access.ensureServed(shardsOf(keys, arguments), firstSlot(keys, arguments));
+            access.requireShardsServed(shardsOf(keys, arguments), firstSlot(keys, arguments));
             return false;
         } catch (ShardNotServedException e) {
             if (topology.shouldWaitFor(e.shard())) {
@@ -69,7 +69,7 @@ public final class ShardRedirectCheck {
 
     /** The shards of the keys of a command; bit i is shard i. */
     public static long shardsOf(KeySpec keys, RespArguments arguments) {
-        if (keys.isAtMostOne()) {
+        if (keys.hasAtMostOneKey()) {
             int keyIndex = keys.first();
             return keyIndex == 0 || keyIndex >= arguments.count()
                     ? 0

@@ -27,7 +27,7 @@ public final class ConnectionBufferAccounting {
      * The maximum size of one request or queued transaction, as a multiple of the shared budget. It bounds the
      * overcommit, which could otherwise exhaust the memory of a small container.
      */
-    private static final int REQUEST_BUDGETS_MAX = 3;
+    private static final int REQUEST_BUDGET_FACTOR_MAX = 3;
 
     private final Channel channel;
     private final RespSettings settings;
@@ -37,12 +37,12 @@ public final class ConnectionBufferAccounting {
     private final BufferOvercommitPermit requestPermit;
     private final BufferOvercommitPermit replyPermit;
     /** The size that is counted in the budget of all connections. */
-    private long bytes;
-    /** The part of {@link #bytes} that belongs to an incomplete request. */
+    private long accountedBytes;
+    /** The part of {@link #accountedBytes} that belongs to an incomplete request. */
     private long incompleteRequestBytes;
     /** The heap memory of an incomplete request. */
     private final HeapReservation heap = new HeapReservation();
-    /** The part of {@link #bytes} that belongs to a reply that is being built. */
+    /** The part of {@link #accountedBytes} that belongs to a reply that is being built. */
     private long partialReplyBytes;
     /** The bytes that the client had read or sent at the last stall check. */
     private long progressBytes = Long.MIN_VALUE;
@@ -67,8 +67,8 @@ public final class ConnectionBufferAccounting {
     }
 
     /** The size of all buffers. Another thread may see an earlier value. */
-    public long bytes() {
-        return bytes;
+    public long accountedBytes() {
+        return accountedBytes;
     }
 
     /** The output that the socket has not accepted yet. */
@@ -84,21 +84,21 @@ public final class ConnectionBufferAccounting {
      * @param requestBytes the size of an incomplete request
      * @throws BufferLimitException if that request alone is too large
      */
-    public void account(@Nullable PendingOutputQueue held, long requestBytes) {
+    public void updateBufferUsage(@Nullable PendingOutputQueue held, long requestBytes) {
         long newBytes = unsentBytes() + partialReplyBytes + requestBytes;
         if (held != null) {
             newBytes += held.textBytes();
         }
         incompleteRequestBytes = requestBytes;
-        long deltaBytes = newBytes - bytes;
+        long deltaBytes = newBytes - accountedBytes;
         if (deltaBytes == 0) {
             return;
         }
-        bytes = newBytes;
+        accountedBytes = newBytes;
         budget.adjust(deltaBytes);
         if (deltaBytes > 0
                 && requestBytes
-                        > Math.max(BACKPRESSURE_EXEMPT_BYTES, REQUEST_BUDGETS_MAX * settings.buffersBytesMax())) {
+                        > Math.max(BACKPRESSURE_EXEMPT_BYTES, REQUEST_BUDGET_FACTOR_MAX * settings.buffersBytesMax())) {
             throw new BufferLimitException("resp.buffers_bytes_max");
         }
     }
@@ -120,7 +120,7 @@ public final class ConnectionBufferAccounting {
      * Returns whether the connection may add a large reply. If memory is low, it tries to acquire the reply overcommit
      * permit.
      */
-    public boolean mayGrow() {
+    public boolean tryAdmitLargeReply() {
         return !isMemoryLow() || (channel.isActive() && replyPermit.tryAcquire(clientId));
     }
 
@@ -128,8 +128,8 @@ public final class ConnectionBufferAccounting {
      * Returns whether the connection may read and execute more input. If memory is low and its buffers are large, it
      * tries to acquire the request overcommit permit.
      */
-    public boolean mayContinue() {
-        return bytes <= BACKPRESSURE_EXEMPT_BYTES
+    public boolean tryAdmitMoreInput() {
+        return accountedBytes <= BACKPRESSURE_EXEMPT_BYTES
                 || !isMemoryLow()
                 || (channel.isActive() && requestPermit.tryAcquire(clientId));
     }
@@ -163,10 +163,10 @@ public final class ConnectionBufferAccounting {
      * @throws BufferLimitException if the unread output exceeds the connection's limit or the shared budget
      */
     public void checkLimitsAfterPush() {
-        if (bytes - incompleteRequestBytes > Math.max(settings.outputBytesMax(), settings.pushBytesMax())) {
+        if (accountedBytes - incompleteRequestBytes > Math.max(settings.outputBytesMax(), settings.pushBytesMax())) {
             throw new BufferLimitException("resp.output_buffer_bytes_max");
         }
-        if (bytes - incompleteRequestBytes > BACKPRESSURE_EXEMPT_BYTES
+        if (accountedBytes - incompleteRequestBytes > BACKPRESSURE_EXEMPT_BYTES
                 && !holdsOvercommitPermit()
                 && budget.isExceeded()) {
             throw new BufferLimitException("resp.buffers_bytes_max");
@@ -178,7 +178,7 @@ public final class ConnectionBufferAccounting {
      *
      * @throws BufferLimitException if that budget is exhausted
      */
-    public void accountHeap(long newBytes) {
+    public void updateHeapUsage(long newBytes) {
         if (!heap.tryResize(newBytes)) {
             throw new BufferLimitException("the memory for requests; SYNAP_JAVA_OPTS=-Xmx");
         }
@@ -190,14 +190,14 @@ public final class ConnectionBufferAccounting {
     }
 
     /** The buffer to write. A mostly empty buffer is replaced if the socket may not accept it at once. */
-    public static ByteBuf forSocket(ByteBuf buffer, Channel channel) {
-        return channel.bytesBeforeUnwritable() < UNSENT_BYTES ? compacted(buffer) : buffer;
+    public static ByteBuf compactIfSocketNearlyFull(ByteBuf buffer, Channel channel) {
+        return channel.bytesBeforeUnwritable() < UNSENT_BYTES ? compactIfMostlyEmpty(buffer) : buffer;
     }
 
     /**
      * Returns the buffer, or an exactly sized copy if less than a quarter of it is used. The original is then released.
      */
-    static ByteBuf compacted(ByteBuf buffer) {
+    static ByteBuf compactIfMostlyEmpty(ByteBuf buffer) {
         int length = buffer.readableBytes();
         if (length >= buffer.capacity() / 4) {
             return buffer;
@@ -210,11 +210,11 @@ public final class ConnectionBufferAccounting {
 
     /** Removes this connection from the budgets. */
     public void release() {
-        accountHeap(0);
+        updateHeapUsage(0);
         requestPermit.release(clientId);
         replyPermit.release(clientId);
-        budget.adjust(-bytes);
-        bytes = 0;
+        budget.adjust(-accountedBytes);
+        accountedBytes = 0;
         incompleteRequestBytes = 0;
         partialReplyBytes = 0;
     }
@@ -230,7 +230,7 @@ public final class ConnectionBufferAccounting {
      */
     public boolean isOutputFull() {
         return !channel.isWritable()
-                && (bytes - incompleteRequestBytes > settings.outputWaitBytes() || budget.isOverHalfFull());
+                && (accountedBytes - incompleteRequestBytes > settings.outputWaitBytes() || budget.isOverHalfFull());
     }
 
     /**
@@ -240,7 +240,7 @@ public final class ConnectionBufferAccounting {
      * @param written all output that the channel has received
      * @param requestBytes the size of an incomplete request
      */
-    public boolean isStalled(long nowMillis, long written, long requestBytes) {
+    public boolean updateAndCheckStall(long nowMillis, long written, long requestBytes) {
         long unsent = unsentBytes();
         // The memory that waits for the client: unread output if there is any, and otherwise its incomplete request.
         // For a permit holder, the request's whole buffer counts.

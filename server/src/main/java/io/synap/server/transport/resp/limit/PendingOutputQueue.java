@@ -42,7 +42,7 @@ public final class PendingOutputQueue {
     /** Compacts a part, so that output that waits for an fsync does not use much more memory than its size. */
     private static ReplyPart compacted(ReplyPart part) {
         return part instanceof ReplyPart.Text text
-                ? new ReplyPart.Text(ConnectionBufferAccounting.compacted(text.buffer()))
+                ? new ReplyPart.Text(ConnectionBufferAccounting.compactIfMostlyEmpty(text.buffer()))
                 : part;
     }
 
@@ -95,14 +95,14 @@ public final class PendingOutputQueue {
         return switch (part) {
             case ReplyPart.Text text -> {
                 writtenBytes += text.bytes();
-                ByteBuf ready = ConnectionBufferAccounting.forSocket(text.buffer(), context.channel());
+                ByteBuf ready = ConnectionBufferAccounting.compactIfSocketNearlyFull(text.buffer(), context.channel());
                 var _ = context.write(ready, context.voidPromise());
                 yield true;
             }
             case LargeRange range -> writeChunk(range, context);
             case ReplyPart.Streamed streamed -> {
                 boolean more = streamed.fill();
-                streamed.chunk().take().forEach(text -> write(text, context));
+                streamed.chunk().takeParts().forEach(text -> write(text, context));
                 if (!more) {
                     streamed.release();
                 }

@@ -57,7 +57,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     private static final int IN_FLIGHT_BYTES_MAX = 1 << 20;
 
     /** The time that a former leader has to report which requests it has executed. */
-    private static final long RELEASE_MILLIS_MAX = 1_000;
+    private static final long RELEASE_WAIT_MILLIS_MAX = 1_000;
 
     private final Downstream downstream;
     private final Channel channel;
@@ -89,7 +89,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
      * Whether the former leader gets more time, because its RELEASED checkpoint may be queued behind output that this
      * node has not read.
      */
-    private boolean extendsWait;
+    private boolean shouldExtendReleaseWait;
 
     /** The time of the checkpoint that reported a blocked command; empty if no command is blocked. */
     private OptionalLong blockedSinceNanos = OptionalLong.empty();
@@ -135,14 +135,14 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         return !isLeaderLost && inFlightBytes() < IN_FLIGHT_BYTES_MAX;
     }
 
-    /** Adds a request, whose memory must stay valid until {@link #endBatch}. */
+    /** Adds a request, whose memory must stay valid until {@link #flushBatch}. */
     public void send(RespParser request, long start, long end, boolean retryable) {
         if (request.isInline()) {
-            send(RespRequestEncoder.encode(request.arguments()));
+            sendEncoded(RespRequestEncoder.encode(request.arguments()));
         } else {
             // Adjacent requests extend one range, which is copied once.
             if (start != rangeEnd) {
-                writeRange();
+                copyAndWritePendingRange();
                 rangeStart = start;
             }
             rangeEnd = end;
@@ -154,35 +154,35 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     /** Adds an encoded request that is safe to repeat. */
-    public void send(byte[] encoded) {
-        writeRange();
-        write(Unpooled.wrappedBuffer(encoded));
+    public void sendEncoded(byte[] encoded) {
+        copyAndWritePendingRange();
+        writeAndTrackInFlight(Unpooled.wrappedBuffer(encoded));
         sentBytes += encoded.length;
     }
 
     /** Adds an encoded request that must not be executed twice. */
     public void sendNonRetryable(byte[] encoded) {
-        send(encoded);
+        sendEncoded(encoded);
         nonRetryableEndOffset = sentBytes;
     }
 
-    public void endBatch() {
-        writeRange();
+    public void flushBatch() {
+        copyAndWritePendingRange();
         channel.flush();
     }
 
-    private void writeRange() {
+    private void copyAndWritePendingRange() {
         int length = (int) (rangeEnd - rangeStart);
         if (length > 0) {
             ByteBuf copy = MallocBuffer.allocate(channel.alloc(), length, 0);
             RawMemory.copy(rangeStart, DirectBufferAddresses.of(copy), length);
-            write(copy.writerIndex(length));
+            writeAndTrackInFlight(copy.writerIndex(length));
         }
         rangeStart = 0;
         rangeEnd = 0;
     }
 
-    private void write(ByteBuf requests) {
+    private void writeAndTrackInFlight(ByteBuf requests) {
         inFlightRequests.add(requests);
         var _ = channel.write(requests.retainedDuplicate(), channel.voidPromise());
     }
@@ -190,7 +190,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** Pauses or resumes reading replies, which passes the backpressure of a slow client to the leader. */
     public void setReading(boolean enabled) {
         if (channel.config().isAutoRead() != enabled) {
-            extendsWait = true;
+            shouldExtendReleaseWait = true;
             channel.config().setAutoRead(enabled);
         }
     }
@@ -201,7 +201,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         try {
             while (in.isReadable() && !closed) {
                 if (frameBytesLeft > 0) {
-                    readOutput(in);
+                    relayOutput(in);
                 } else {
                     readHeader(in);
                 }
@@ -213,7 +213,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void readOutput(ByteBuf in) {
+    private void relayOutput(ByteBuf in) {
         int length = Math.min(frameBytesLeft, in.readableBytes());
         inReply = true;
         partlyReplied = true;
@@ -236,7 +236,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
             frameBytesLeft = length;
             header.clear();
         } else if (length == RelayCheckpoint.CLOSE) {
-            end(false);
+            notifyDownstreamAndClose(false);
         } else if (fillHeader(in, Integer.BYTES - length)) {
             RelayCheckpoint checkpoint = RelayCheckpoint.read(header.skipBytes(Integer.BYTES));
             header.clear();
@@ -272,7 +272,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         }
         downstream.onCheckpoint(checkpoint);
         if (hasFlag(RelayCheckpoint.RELEASED) || (isLeaderLost && canFailOverWithoutRelease())) {
-            end(!hasFlag(RelayCheckpoint.PINNED));
+            notifyDownstreamAndClose(!hasFlag(RelayCheckpoint.PINNED));
         }
     }
 
@@ -291,28 +291,29 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     /** Starts to end the upstream, because its peer is no longer the leader. */
-    public void leaderLost() {
+    public void onLeaderLost() {
         isLeaderLost = true;
-        extendsWait = true;
-        channel.eventLoop().execute(this::awaitRelease);
+        shouldExtendReleaseWait = true;
+        channel.eventLoop().execute(this::endOrExtendReleaseWait);
     }
 
     /**
      * Waits for the former leader to release the in-flight requests. The wait is extended while reading is paused; the
      * client's connection limits how long that can last.
      */
-    private void awaitRelease() {
-        if (closed || canFailOverWithoutRelease() || !extendsWait) {
+    private void endOrExtendReleaseWait() {
+        if (closed || canFailOverWithoutRelease() || !shouldExtendReleaseWait) {
             endWithoutRelease();
         } else {
-            extendsWait = !channel.config().isAutoRead();
-            var _ = channel.eventLoop().schedule(this::awaitRelease, RELEASE_MILLIS_MAX, TimeUnit.MILLISECONDS);
+            shouldExtendReleaseWait = !channel.config().isAutoRead();
+            var _ = channel.eventLoop()
+                    .schedule(this::endOrExtendReleaseWait, RELEASE_WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 
     private void endWithoutRelease() {
         if (!closed) {
-            end(canFailOverWithoutRelease());
+            notifyDownstreamAndClose(canFailOverWithoutRelease());
             downstream.resume();
         }
     }
@@ -329,7 +330,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         var _ = context.close();
     }
 
-    private void end(boolean clientContinues) {
+    private void notifyDownstreamAndClose(boolean clientContinues) {
         downstream.onUpstreamEnded(clientContinues ? inFlightRequests : null);
         close();
     }

@@ -63,7 +63,7 @@ public final class SlowLog {
         int shown = count > ARGUMENTS_MAX ? ARGUMENTS_MAX - 1 : count;
         for (int i = 0; i < shown; i++) {
             int omittedBytes = arguments.length(i) - ARGUMENT_BYTES_MAX;
-            truncated.add(bytes(arguments.latin1(i, ARGUMENT_BYTES_MAX)
+            truncated.add(bytes(arguments.latin1Prefix(i, ARGUMENT_BYTES_MAX)
                     + (omittedBytes <= 0 ? "" : "... (" + omittedBytes + " more bytes)")));
         }
         if (shown < count) {

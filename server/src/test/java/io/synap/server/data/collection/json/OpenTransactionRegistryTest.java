@@ -22,17 +22,17 @@ class OpenTransactionRegistryTest {
         open.begin(ANN, START);
         Owner bob = new Owner("bob", "bob", "c");
         assertThat(open.isQueueing(bob, START)).isFalse();
-        assertThatThrownBy(() -> open.take(bob, START)).hasMessageContaining("has no transaction");
+        assertThatThrownBy(() -> open.removeForExecution(bob, START)).hasMessageContaining("has no transaction");
         assertThat(open.isQueueing(ANN, START)).isTrue();
     }
 
     @Test
     void commandSentToTimedOutTransactionFailsUntilServerForgetsThatTransaction() {
         open.begin(ANN, START);
-        open.add(ANN, SMALL, 10, START + OpenTransactionRegistry.IDLE_MILLIS - 1);
+        open.queueCommand(ANN, SMALL, 10, START + OpenTransactionRegistry.IDLE_MILLIS - 1);
         long idle = START + 2 * OpenTransactionRegistry.IDLE_MILLIS;
         assertThat(open.isQueueing(ANN, idle)).isTrue();
-        assertThatThrownBy(() -> open.add(ANN, SMALL, 10, idle)).hasMessageContaining("idle");
+        assertThatThrownBy(() -> open.queueCommand(ANN, SMALL, 10, idle)).hasMessageContaining("idle");
         assertThat(open.isQueueing(ANN, idle + OpenTransactionRegistry.RETENTION_MILLIS))
                 .isFalse();
         assertThat(open.hasAny()).isFalse();
@@ -41,13 +41,13 @@ class OpenTransactionRegistryTest {
     @Test
     void transactionIsDiscardedWhenItsQueuedCommandsExceedTheCountOrSizeLimit() {
         open.begin(ANN, START);
-        open.add(ANN, SMALL, 1, START);
-        assertThatThrownBy(() -> open.add(ANN, SMALL, 1, START)).hasMessageContaining("at most");
-        assertThatThrownBy(() -> open.take(ANN, START)).hasMessageContaining("discarded");
+        open.queueCommand(ANN, SMALL, 1, START);
+        assertThatThrownBy(() -> open.queueCommand(ANN, SMALL, 1, START)).hasMessageContaining("at most");
+        assertThatThrownBy(() -> open.removeForExecution(ANN, START)).hasMessageContaining("discarded");
         open.begin(ANN, START);
-        open.add(ANN, LARGE, 10, START);
-        open.add(ANN, LARGE, 10, START);
-        assertThatThrownBy(() -> open.add(ANN, LARGE, 10, START)).hasMessageContaining("4 MiB");
+        open.queueCommand(ANN, LARGE, 10, START);
+        open.queueCommand(ANN, LARGE, 10, START);
+        assertThatThrownBy(() -> open.queueCommand(ANN, LARGE, 10, START)).hasMessageContaining("4 MiB");
     }
 
     @Test
@@ -58,12 +58,12 @@ class OpenTransactionRegistryTest {
         assertThatThrownBy(() -> open.begin(ofBob(-1), START)).hasMessageContaining("one account");
         open.begin(ANN, START);
         for (int i = 0; i < 16; i++) {
-            open.add(ofBob(i), LARGE, 10, START);
+            open.queueCommand(ofBob(i), LARGE, 10, START);
         }
-        assertThatThrownBy(() -> open.add(ofBob(16), LARGE, 10, START)).hasMessageContaining("32 MiB");
+        assertThatThrownBy(() -> open.queueCommand(ofBob(16), LARGE, 10, START)).hasMessageContaining("32 MiB");
         open.discard(ofBob(0), START);
-        open.add(ANN, LARGE, 10, START);
-        assertThat(open.take(ANN, START).steps).hasSize(1);
+        open.queueCommand(ANN, LARGE, 10, START);
+        assertThat(open.removeForExecution(ANN, START).steps).hasSize(1);
     }
 
     private static Owner ofBob(int client) {

@@ -45,7 +45,7 @@ final class PresenceSubscriptionTest {
     /** Lets the grace period of all departed members expire. */
     private void passGrace() {
         lab.graceClock.addAndGet(RoomSubscriptionFixture.GRACE_MILLIS);
-        while (lab.presence.sweep() > 0) {
+        while (lab.presence.removeExpiredMembers() > 0) {
             lab.settle();
         }
         lab.settle();
@@ -90,14 +90,14 @@ final class PresenceSubscriptionTest {
         for (int i = 0; i < 5; i++) {
             Subscriber ann = join("ann");
             lab.graceClock.addAndGet(RoomSubscriptionFixture.GRACE_MILLIS - 1);
-            assertThat(lab.presence.sweep()).isZero();
+            assertThat(lab.presence.removeExpiredMembers()).isZero();
             ann.leave();
             assertThat(members()).containsExactly("ann");
         }
         lab.graceClock.addAndGet(RoomSubscriptionFixture.GRACE_MILLIS - 1);
-        assertThat(lab.presence.sweep()).isZero();
+        assertThat(lab.presence.removeExpiredMembers()).isZero();
         lab.graceClock.addAndGet(1);
-        assertThat(lab.presence.sweep()).isEqualTo(1);
+        assertThat(lab.presence.removeExpiredMembers()).isEqualTo(1);
         lab.settle();
         assertThat(watching.seen()).containsExactly("join ann 1", "leave ann 0");
     }

@@ -89,7 +89,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
                 new SplittableRandom(1));
         presence =
                 new PresenceService(new PresenceLimits(GRACE_MILLIS, 20_000, 10), Clock.systemUTC(), graceClock::get);
-        StreamService streamService = new StreamService(node.newAccess(), 1 << 20);
+        StreamService streamService = new StreamService(node.newAccessor(), 1 << 20);
         TopicService topicCommands = new TopicService(streamService.access(), TopicLimits.DEFAULTS);
         StreamServiceAdapter adapter = new StreamServiceAdapter(
                 streamService, topicCommands, StreamLimits.DEFAULTS, CommandLimits.DEFAULTS, engine);
@@ -98,7 +98,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
                 new RoomSubscriptionContext(subscriberCounts, presence, room -> RoomSubscriptionContext.UNBOUNDED),
                 new PresenceFanOutRegistry(presence));
         topics = new TopicSubscriptionSource(source, topicCommands);
-        writer = new StreamService(node.newAccess(), 1 << 20);
+        writer = new StreamService(node.newAccessor(), 1 << 20);
         topicWriter = new TopicService(writer.access(), TopicLimits.DEFAULTS);
     }
 
@@ -121,7 +121,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
     // The writer.
 
     private ShardAccessor access() {
-        writer.access().tick();
+        writer.access().refreshClockAndBudget();
         return writer.access();
     }
 
@@ -168,7 +168,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         access();
         name.set(room);
         EventId id;
-        var lockedRoom = writer.open(name);
+        var lockedRoom = writer.lockAndFindRoom(name);
         try {
             long event = lockedRoom == null ? 0 : lockedRoom.event(offset);
             if (event == 0) {
@@ -177,7 +177,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
             id = new EventId(
                     EventId.Kind.EXPLICIT, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
         } finally {
-            writer.close();
+            writer.unlock();
         }
         return done(writer.remove(name, List.of(id))).number() == 1;
     }
@@ -190,11 +190,11 @@ final class RoomSubscriptionFixture implements AutoCloseable {
 
     long nextOffset(String room) {
         name.set(room);
-        var lockedRoom = writer.open(name);
+        var lockedRoom = writer.lockAndFindRoom(name);
         try {
             return lockedRoom == null ? -1 : lockedRoom.nextOffset();
         } finally {
-            writer.close();
+            writer.unlock();
         }
     }
 

@@ -61,7 +61,8 @@ final class RoomSubscriptionTest {
         assertThat(lab.subscriberCounts.count(Bytes.utf8("r"))).isEqualTo(20);
         all.forEach(Subscriber::leave);
         assertThat(lab.subscriberCounts.count(Bytes.utf8("r"))).isZero();
-        assertThat(IntStream.range(0, 64).map(lab.node.waiters()::count).sum()).isZero();
+        assertThat(IntStream.range(0, 64).map(lab.node.waiters()::waiterCount).sum())
+                .isZero();
     }
 
     @Test
@@ -250,7 +251,7 @@ final class RoomSubscriptionTest {
             cursor = before.subscribe("{'room':'r','from':'first'}", 3).cursor();
             before.remove("r", 4);
             if (snapshot) {
-                kept.snapshots().snapshotNow().get();
+                kept.snapshots().requestSnapshot().get();
             }
             before.append("r", 2, null);
         }

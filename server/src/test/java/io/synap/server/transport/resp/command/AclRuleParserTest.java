@@ -250,8 +250,8 @@ final class AclRuleParserTest {
     @Test
     void aclRulesThatAddAndThenRemoveAPasswordLeaveTheUserWithoutAPassword() {
         AclRuleParser rules = new AclRuleParser(List.of(), List.of());
-        rules.add(">long-password");
-        rules.add("<long-password");
+        rules.applyRule(">long-password");
+        rules.applyRule("<long-password");
 
         assertThat(rules.password()).isEmpty();
         assertThat(rules.applyTo(NEW.withPassword("hash")).password()).isEmpty();
@@ -260,9 +260,9 @@ final class AclRuleParserTest {
     private static User applied(User user, String words) {
         AclRuleParser rules = new AclRuleParser(user.grants(), user.keyRules());
         for (String word : words.strip().split(" ", -1)) {
-            rules.add(word);
+            rules.applyRule(word);
         }
-        rules.check();
+        rules.validateCombination();
         return rules.applyTo(user);
     }
 

@@ -17,18 +17,18 @@ class ConnectionBufferAccountingTest {
     @Test
     void shrinkingAMostlyEmptyBufferReturnsAnExactSizeCopyAndFreesTheOriginal() {
         ByteBuf segment = segment(16_384, 5);
-        ByteBuf fitted = ConnectionBufferAccounting.compacted(segment);
+        ByteBuf fitted = ConnectionBufferAccounting.compactIfMostlyEmpty(segment);
         assertThat(segment.refCnt()).isZero();
         assertThat(fitted.readableBytes()).isEqualTo(5);
         assertThat(fitted.capacity()).isEqualTo(5);
-        assertThat(ConnectionBufferAccounting.compacted(fitted)).isSameAs(fitted);
+        assertThat(ConnectionBufferAccounting.compactIfMostlyEmpty(fitted)).isSameAs(fitted);
         fitted.release();
     }
 
     @Test
     void bufferThatIsAQuarterFullIsNotShrunk() {
         ByteBuf segment = segment(16_384, 4_096);
-        assertThat(ConnectionBufferAccounting.compacted(segment)).isSameAs(segment);
+        assertThat(ConnectionBufferAccounting.compactIfMostlyEmpty(segment)).isSameAs(segment);
         segment.release();
     }
 

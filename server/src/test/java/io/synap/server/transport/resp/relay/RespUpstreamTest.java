@@ -40,7 +40,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
 
     @Test
     void proxyDisconnectsItsClientIfTheOldLeaderIsSilentForOneSecondAfterFailover() {
-        upstream.leaderLost();
+        upstream.onLeaderLost();
         pass(0);
         assertThat(ends).isEmpty();
         pass(1);
@@ -50,7 +50,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     @Test
     void proxyDoesNotTimeOutWaitingForTheOldLeaderWhileBackpressurePausesReading() {
         upstream.setReading(false);
-        upstream.leaderLost();
+        upstream.onLeaderLost();
         pass(5);
         upstream.setReading(true);
         pass(1);
@@ -63,7 +63,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     @Test
     void proxyDisconnectsItsClientIfTheOldLeaderIsStillSilentAfterBackpressureEnds() {
         upstream.setReading(false);
-        upstream.leaderLost();
+        upstream.onLeaderLost();
         pass(5);
         upstream.setReading(true);
         pass(2);
