@@ -111,7 +111,9 @@ public final class Preview {
                 return false;
             }
             if (RawLineBatch.isFull(
-                    batch.size(), chars, multilineDetector.continues(line) || formats.mayContinue(line))) {
+                    batch.size(),
+                    chars,
+                    multilineDetector.advanceAndGuessContinuation(line) || formats.mayContinue(line))) {
                 flush();
             }
             batch.add(RawLogLine.of(line));

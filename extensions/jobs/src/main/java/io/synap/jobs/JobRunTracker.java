@@ -102,15 +102,7 @@ final class JobRunTracker {
      */
     private void reconcile(
             JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint checkpoint, QueueStats statsBeforeScan) {
-        Map<String, JobRun> runsInQueue = new LinkedHashMap<>();
-        long remainingCapacity = runHistory.remainingRunCapacity(contents, type);
-        for (Iterator<StoredMessage> all = messages(type).iterator(); all.hasNext(); ) {
-            StoredMessage message = all.next();
-            if (JobRunHistory.findRun(contents, type, message).isPresent() || remainingCapacity-- > 0) {
-                JobRun run = runHistory.deriveRunFromMessage(contents, type, message);
-                runsInQueue.putIfAbsent(run.id(), run);
-            }
-        }
+        Map<String, JobRun> runsInQueue = scanQueue(contents, type);
         // Also check dead runs if dead letters have left the queue, because a worker can finish a redriven job between
         // two polls.
         boolean checksDeadRuns = !type.runsInServer()
@@ -172,6 +164,20 @@ final class JobRunTracker {
                 changed,
                 List.of(new JobStore.QueueCheckpoint(
                         type.id(), statsBeforeScan.counts(), statsBeforeScan.inFlight(), 0, countersWereStable)));
+    }
+
+    /** Derives the runs of the queued messages, by run ID. Untracked messages are skipped once the history is full. */
+    private Map<String, JobRun> scanQueue(JobStore.Contents contents, JobType type) {
+        Map<String, JobRun> runsInQueue = new LinkedHashMap<>();
+        long remainingCapacity = runHistory.remainingRunCapacity(contents, type);
+        for (Iterator<StoredMessage> all = messages(type).iterator(); all.hasNext(); ) {
+            StoredMessage message = all.next();
+            if (JobRunHistory.findRun(contents, type, message).isPresent() || remainingCapacity-- > 0) {
+                JobRun run = runHistory.deriveRunFromMessage(contents, type, message);
+                runsInQueue.putIfAbsent(run.id(), run);
+            }
+        }
+        return runsInQueue;
     }
 
     /** Returns a counter that increases whenever a dead letter leaves the queue. */

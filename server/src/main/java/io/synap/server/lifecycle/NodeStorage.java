@@ -160,14 +160,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             node.changeRole(replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA);
             persistAndEnforceFeatureLevel(node, persistence);
             if (persistence == null) {
-                return new NodeStorage(
-                        engine,
-                        /* persistence= */ null,
-                        node,
-                        /* storage= */ null,
-                        replicaOf,
-                        /* replicatedLog= */ null,
-                        /* replicas= */ null);
+                return new NodeStorage(engine, null, node, null, replicaOf, null, null);
             }
             HashSeed.write(new DiskFileStore(), persistenceConfig.dir(), hashSeed);
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());

@@ -62,7 +62,11 @@ final class JavaLintRules extends TreeScanner<Void, Void> {
     @Override
     public Void visitMethod(MethodTree method, Void unused) {
         if (method.getBody() != null) {
-            long lines = lineOf(positions.getEndPosition(unit, method)) - lineOf(start(method.getBody())) + 1L;
+            // Comments do not count, so that the limit does not discourage explanations.
+            long lines = source.substring((int) start(method.getBody()), (int) positions.getEndPosition(unit, method))
+                    .lines()
+                    .filter(line -> !line.stripLeading().startsWith("//"))
+                    .count();
             if (lines > METHOD_LINES_MAX) {
                 String where = place + "#" + method.getName();
                 String advice = lines + " lines; name its parts, " + METHOD_LINES_MAX + " is long";
