@@ -15,9 +15,13 @@ import org.teavm.jso.JSFunctor;
 import org.teavm.jso.JSObject;
 import org.teavm.jso.typedarrays.Int8Array;
 
-/** What the parser calls in a browser instead of methods that TeaVM lacks, or that are slow there. */
+/**
+ * Browser versions of the methods that TeaVM (the Java-to-JavaScript compiler) lacks, or that are slow in JavaScript.
+ * {@link Substitution} redirects the log parser's calls at compile time. It matches by name, so a method here must be
+ * renamed together with its original.
+ */
 public final class Substitutes {
-    /** Names the class of the original, which has the same name and arguments. Its {@code this} is the first argument. */
+    /** Names the class of the replaced method. The receiver of an instance method becomes the first argument. */
     @interface Of {
         String value();
     }
@@ -41,6 +45,8 @@ public final class Substitutes {
 
     @Of("io.synap.logs.parse.TimeZoneOffsets")
     static int ofRegion(String region, long localSeconds) {
+        // The first lookup treats the local time as UTC, and the second corrects that estimate by its offset.
+        // Integer.MIN_VALUE means an unknown region.
         int near = offsetAt(region, (double) localSeconds);
         return near == Integer.MIN_VALUE ? near : offsetAt(region, (double) (localSeconds - near));
     }
@@ -51,7 +57,7 @@ public final class Substitutes {
                     + " return Date.parse(local + ' UTC') / 1000 - seconds; } catch (unknown) { return -2147483648; }")
     private static native int offsetAt(String region, double seconds);
 
-    /** JavaScript has no fast numbers of 64 bits, so the caller looks at each byte. */
+    /** Skips nothing, so that the caller scans every byte. The original's 64-bit arithmetic is slow in JavaScript. */
     @Of("io.synap.logs.parse.SwarByteSearch")
     static int skipWithout(byte[] bytes, int from, int to, int wanted) {
         return from;
@@ -64,7 +70,7 @@ public final class Substitutes {
     }
 
     @Of("io.synap.logs.parse.LogLineReader")
-    static String string(byte[] bytes, int from, int length, Charset charset) {
+    static String decodeBytes(byte[] bytes, int from, int length, Charset charset) {
         JSObject decoder = DECODERS.computeIfAbsent(charset, each -> decoder(each.name()));
         String text = decode(decoder, Int8Array.fromJavaArray(bytes), from, length);
         // Java has no characters for five bytes of Windows-1252.
@@ -128,7 +134,7 @@ public final class Substitutes {
         return parts.toArray(new String[0]);
     }
 
-    /** TeaVM's does not end when it has read enough. */
+    /** TeaVM's version does not return after it has read {@code length} bytes. */
     @Of("java.io.InputStream")
     static int readNBytes(InputStream in, byte[] into, int offset, int length) throws IOException {
         int done = 0;
