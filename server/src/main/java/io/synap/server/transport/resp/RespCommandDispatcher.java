@@ -275,7 +275,7 @@ final class RespCommandDispatcher {
             connection.blockReasons().awaitScript(e, hasSideEffects);
             return false;
         } catch (ShardNotServedException e) {
-            redirectCheck.ensureRetryable(command.spec().keys(), arguments, call.hasProgress(), e);
+            redirectCheck.ensureRetryable(command.spec(), arguments, call.hasProgress(), e);
             reply.rewind();
             connection.blockReasons().awaitShard();
             return false;

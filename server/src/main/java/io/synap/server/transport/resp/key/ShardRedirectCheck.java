@@ -1,7 +1,10 @@
 package io.synap.server.transport.resp.key;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -51,8 +54,10 @@ public final class ShardRedirectCheck {
      * @throws SynapException the error for the client, if the command cannot be retried
      */
     public void ensureRetryable(
-            KeySpec keys, RespArguments arguments, boolean isSliced, ShardNotServedException notServed) {
-        if (isSliced || RespKeyArguments.keys(keys, arguments, 0).size() > 1) {
+            CommandSpec command, RespArguments arguments, boolean isSliced, ShardNotServedException notServed) {
+        KeySpec keys = command.keys();
+        boolean isRead = command.has(RedisCommandFlag.READONLY) && command.family() != CommandFamily.SCRIPT;
+        if (isSliced || (!isRead && RespKeyArguments.keys(keys, arguments, 0).size() > 1)) {
             // The command may already have changed some of its keys.
             throw new SynapException(ErrorCode.SHARD_MOVING);
         }
@@ -62,7 +67,7 @@ public final class ShardRedirectCheck {
         }
         // The key specification misses the keys of some subcommands, so mustWait would not redirect a retry. Unless the
         // shard is still migrating, the redirect is sent here, with the slot taken from the arguments.
-        if (shardsOf(keys, arguments) != 1L << notServed.shard() && !topology.shouldWaitFor(notServed.shard())) {
+        if ((shardsOf(keys, arguments) & 1L << notServed.shard()) == 0 && !topology.shouldWaitFor(notServed.shard())) {
             throw notServed.withSlotOf(IntStream.range(2, arguments.count()).mapToObj(arguments::bytes));
         }
     }
