@@ -27,4 +27,9 @@ public final class OutputRedirection implements LauncherSessionListener {
     public void launcherSessionOpened(LauncherSession session) {
         REPORTER.ifPresent(session.getLauncher()::registerTestExecutionListeners);
     }
+
+    @Override
+    public void launcherSessionClosed(LauncherSession session) {
+        REPORTER.ifPresent(TestClassReporter::printTotals);
+    }
 }

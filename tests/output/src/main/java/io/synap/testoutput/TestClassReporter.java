@@ -11,10 +11,13 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Timer;
 import java.util.TimerTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.TestExecutionListener;
@@ -33,6 +36,7 @@ final class TestClassReporter implements TestExecutionListener {
     private final PrintStream console;
     private final LogStream log;
     private final Timer progress = new Timer("test-progress", true);
+    private final List<ClassRun> finishedRuns = new ArrayList<>();
     private @Nullable ClassRun running;
 
     TestClassReporter(Path folder, PrintStream console) {
@@ -44,6 +48,19 @@ final class TestClassReporter implements TestExecutionListener {
     /** The stream to the file of the class that has started last. Before the first class, it leads to the console. */
     PrintStream log() {
         return log;
+    }
+
+    /** Prints the totals of the classes that have ended since the last call, if there are any. */
+    synchronized void printTotals() {
+        if (!finishedRuns.isEmpty()) {
+            console.println("total of this JVM: " + sum(run -> run.passed) + " passed, " + sum(run -> run.skipped)
+                    + " skipped, " + sum(run -> run.failed) + " failed");
+            finishedRuns.clear();
+        }
+    }
+
+    private int sum(ToIntFunction<ClassRun> count) {
+        return finishedRuns.stream().mapToInt(count).sum();
     }
 
     @Override
@@ -82,6 +99,7 @@ final class TestClassReporter implements TestExecutionListener {
         if (isTopLevelClass(test)) {
             running = null;
             run.cancel();
+            finishedRuns.add(run);
             run.report();
         }
     }

@@ -21,7 +21,7 @@ final class TestClassReporterTest {
 
     @Test
     void passingTestClassPrintsOneSummaryLineAndWritesItsLogToAFile(@TempDir Path folder) {
-        assertThat(run(folder, Passing.class)).matches("ok .*Passing: 1 passed, 1 skipped\\R");
+        assertThat(run(folder, Passing.class)).matches("ok .*Passing: 1 passed, 1 skipped\\Rtotal .*\\R");
         assertThat(folder.resolve(Passing.class.getName() + ".log")).content().contains("a harmless warning");
     }
 
@@ -29,6 +29,7 @@ final class TestClassReporterTest {
     void failingTestClassPrintsItsLogWithTheRandomSeedAndStackTrace(@TempDir Path folder) {
         assertThat(run(folder, Passing.class, Failing.class))
                 .containsSubsequence("-Dsynap.seed=", "seed 42", "FAILED: fails()", "wrong result", "\tat ", "1 failed")
+                .contains("total of this JVM: 1 passed, 1 skipped, 1 failed")
                 .doesNotContain("a harmless warning");
     }
 
@@ -50,6 +51,7 @@ final class TestClassReporterTest {
             ScopedValue.where(LOG, reporter.log())
                     .run(() -> LauncherFactory.create(isolated).execute(request, reporter));
         }
+        reporter.printTotals();
         return console.toString(UTF_8);
     }
 

@@ -65,7 +65,7 @@ public final class JobScheduleDescriptors {
     private static final FieldSchema JOB_TICK_TYPE = type(
             "JobTick",
             JobRunDescriptors.TICK_MS,
-            string("local", "The firing time as ISO 8601 text in the schedule's time zone."),
+            string("local", "The tick as text, in the schedule's time zone."),
             integer("due_ms", "The firing time plus jitter, at which the job becomes due."));
     private static final FieldSchema SCHEDULE_SETTINGS =
             optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX);
