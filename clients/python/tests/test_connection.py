@@ -171,7 +171,7 @@ class CallTest(ClientTest):
             deleted = pool.submit(client.http, "DELETE", f"/api/v1/kv/{self.name}")
             with listener.accept()[0] as connection:
                 connection.sendall(b"HTTP/1.1 308 Permanent Redirect\r\nLocation: /\r\nContent-Length: 0\r\n\r\n")
-                with self.assertRaisesRegex(SynapError, "status 308"):
+                with self.assertRaisesRegex(SynapError, "HTTP 308"):
                     deleted.result()
 
     def test_pop_is_not_repeated_after_the_server_has_forgotten_its_session(self) -> None:

@@ -160,7 +160,8 @@ class MemberClientsTest {
         }
         assertThat(events.next()).contains("hello");
         assertThat(named.ask("kv.get", "{'key':'watched'}").toString()).contains("hello");
-        assertThat(proxy.accepted()).as("the member link").isOne();
+        // The heartbeats of a member session, which an earlier test may have opened, have their own connection.
+        assertThat(proxy.accepted()).as("the member link and the heartbeats").isBetween(1, 2);
         Eventually.until(() ->
                 call("stream.stats", "{'room':'a'}").path("subscriber_count").asInt() == 1);
     }
