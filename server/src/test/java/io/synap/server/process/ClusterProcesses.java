@@ -338,7 +338,18 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Waits until a member has logged a text since its process was started. */
     public void awaitLog(int member, String text) {
-        Eventually.untilAskingRarely(() -> get(member).log().contains(text));
+        try {
+            Eventually.untilAskingRarely(() -> get(member).log().contains(text));
+        } catch (AssertionError e) {
+            StringBuilder logs = new StringBuilder();
+            for (int i = 0; i < COUNT_MAX; i++) {
+                ServerProcess process = members.get(i);
+                if (process != null) {
+                    logs.append("\nthe log of n").append(i).append(":\n").append(process.log());
+                }
+            }
+            throw new AssertionError("n" + member + " has not logged '" + text + "'" + logs, e);
+        }
     }
 
     /** Waits until a member says that it leads. */

@@ -104,14 +104,14 @@ final class ClusterDamageMatrixTest {
         List<Cell> cells = Stream.of(Row.values())
                 .flatMap(row ->
                         Stream.of(FileDamage.values()).map(damage -> new Cell(row, damage, new CompletableFuture<>())))
-                .filter(bucket -> selected.matcher(bucket.name()).find())
+                .filter(cell -> selected.matcher(cell.name()).find())
                 .toList();
         assertThat(cells).as("the cells that synap.cells selects").isNotEmpty();
         waiting.addAll(cells);
         for (int i = 0; i < CLUSTERS; i++) {
             threads.execute(this::runCells);
         }
-        return cells.stream().map(bucket -> DynamicTest.dynamicTest(bucket.name(), bucket.result()::get));
+        return cells.stream().map(cell -> DynamicTest.dynamicTest(cell.name(), cell.result()::get));
     }
 
     @AfterEach
@@ -122,12 +122,12 @@ final class ClusterDamageMatrixTest {
 
     /** The cell after a failed one gets a fresh cluster. */
     private void runCells() {
-        for (Cell bucket = waiting.poll(); bucket != null; bucket = waiting.poll()) {
-            Cell running = bucket;
+        for (Cell cell = waiting.poll(); cell != null; cell = waiting.poll()) {
+            Cell running = cell;
             try (ClusterProcesses members = new ClusterProcesses(
                     Files.createTempDirectory(folder, "cluster"), "persistence.segment_bytes=4mb")) {
                 DamagedCluster cluster = new DamagedCluster(members);
-                for (Cell next = bucket; next != null; next = waiting.poll()) {
+                for (Cell next = cell; next != null; next = waiting.poll()) {
                     running = next;
                     cluster.run(next.row(), next.damage());
                     next.result().complete(true);
