@@ -17,7 +17,7 @@ test('keys are scanned page by page, and found by prefix, glob and type', async 
   await button(table, 'shop:cart:').focus();
   for (const key of ['ArrowDown', 'ArrowRight', 'ArrowDown']) await page.keyboard.press(key);
   const memory = /\d+/.exec(cli('MEMORY USAGE shop:user:ann', 2))?.[0];
-  await shows(table, new RegExp(`ann ?hash ?${memory} B ?2 fields ?(2|1\\.9\\d) h`));
+  await shows(table, new RegExp(`ann ?hash ?${memory} B ?2 fields ?(2 h|1 h 5\\d min)`));
   await page.keyboard.press('Enter');
   await shows(keyOf(page), /shop:user:ann.*city ?Lisbon/);
   await checkView(page);
