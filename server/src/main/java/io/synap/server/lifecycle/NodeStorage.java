@@ -23,6 +23,7 @@ import io.synap.replication.raft.FeatureLevelFile;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.replica.ReplicationClocks;
 import io.synap.replication.replica.ReplicationStorage;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.cluster.replica.ReplicationPersistence;
@@ -307,7 +308,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                         engine,
                         persistence,
                         config.cluster().enabled()),
-                random);
+                random,
+                ClusterScheduler.system());
         node.setTransactionLimit(TransactionSizeLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
         OffHeapMemberBuffer.raiseLimit(config.limits().transactionBytesMax());
         if (persistence != null) {

@@ -20,6 +20,7 @@ import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.replica.ReplicaRegistry;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.notify.KeyspaceNotificationQueue;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
@@ -78,6 +79,7 @@ public final class DataNode {
     private final boolean repliesAwaitSync;
     private final DataMemoryBudget budget;
     private final NodeClock time;
+    private final ClusterScheduler scheduler;
     private final RandomGenerator random;
     private final LongAdder evictedKeys = new LongAdder();
     private final Shard[] shards = new Shard[HashSlots.SHARDS];
@@ -117,9 +119,11 @@ public final class DataNode {
             boolean repliesAwaitSync,
             DataMemoryBudget budget,
             NodeClock time,
-            RandomGenerator random) {
+            RandomGenerator random,
+            ClusterScheduler scheduler) {
+        this.scheduler = scheduler;
         this.engine = engine;
-        this.groups = new ShardGroupTopology(engine, featureLevel::get);
+        this.groups = new ShardGroupTopology(engine, featureLevel::get, scheduler::nanoTime);
         this.internalRooms = new InternalRoomRegistry(engine, groups.sharedTopics());
         this.longScriptLocks = new LongScriptLocks();
         this.replayLocks = new ShardTransactionLocks(this);
@@ -134,7 +138,7 @@ public final class DataNode {
         engine.setReadinessListener(this::onEngineNotification);
     }
 
-    /** Creates a node for a clock that is never adjusted. */
+    /** Creates a node with its own scheduler, for a clock that is never adjusted. */
     public DataNode(
             StorageEngine engine,
             @Nullable WriteAheadLog log,
@@ -142,7 +146,7 @@ public final class DataNode {
             DataMemoryBudget budget,
             Clock clock,
             RandomGenerator random) {
-        this(engine, log, repliesAwaitSync, budget, NodeClock.of(clock), random);
+        this(engine, log, repliesAwaitSync, budget, NodeClock.of(clock), random, ClusterScheduler.system());
     }
 
     /** Creates an accessor, to be used by one thread only. */
@@ -421,6 +425,11 @@ public final class DataNode {
     /** The monotonic clock of the engine, which can differ from the wall clock. */
     public NodeClock time() {
         return time;
+    }
+
+    /** The clock, background tasks and retries of cluster code. The server closes it at shutdown. */
+    public ClusterScheduler scheduler() {
+        return scheduler;
     }
 
     /** The wall clock. */

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +64,7 @@ public final class ShardGroupTopology {
 
     private final StorageEngine engine;
     private final IntSupplier ownLevel;
+    private final LongSupplier nanoClock;
     private final Map<Integer, Integer> reportedLevels = new ConcurrentHashMap<>();
 
     /** The topics whose partitions are spread over several shard groups. */
@@ -100,7 +102,8 @@ public final class ShardGroupTopology {
     private volatile ScatterGather scatterGather = ScatterGather.NONE;
     private volatile IntConsumer stalenessListener = _ -> {};
 
-    public ShardGroupTopology(StorageEngine engine, IntSupplier ownLevel) {
+    public ShardGroupTopology(StorageEngine engine, IntSupplier ownLevel, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.engine = engine;
         this.sharedTopics = new SharedTopicTable(engine);
         this.ownLevel = ownLevel;
@@ -277,7 +280,7 @@ public final class ShardGroupTopology {
 
     /** Updates the set of served shards, and notifies the watchers if the shard is not served here. */
     public void onPlacementChange(int shard) {
-        placementChangedNanos.set(shard, System.nanoTime());
+        placementChangedNanos.set(shard, nanoClock.getAsLong());
         boolean isServed = engine.shard(shard).isServed();
         unservedShards.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
         if (!isServed) {
@@ -339,7 +342,7 @@ public final class ShardGroupTopology {
     public boolean shouldWaitFor(int shard) {
         return isSuspended(shard)
                 && !recognition.isCopy()
-                && System.nanoTime() - placementChangedNanos.get(shard)
+                && nanoClock.getAsLong() - placementChangedNanos.get(shard)
                         < TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
