@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -125,6 +126,19 @@ public final class ClusterScheduler implements AutoCloseable {
     /** Starts a task that runs actions in submission order. */
     public SerialExecutor serialExecutor(String name) {
         return new SerialExecutor(this, name);
+    }
+
+    /**
+     * Returns a factory of numbered platform threads for a bounded pool. They are not tasks, so the pool's owner must
+     * report their failures and shut them down.
+     */
+    public ThreadFactory threadFactory(String name) {
+        AtomicLong count = new AtomicLong();
+        return action -> {
+            Thread thread = platformThreads.newThread(action);
+            thread.setName(name + "-" + count.getAndIncrement());
+            return thread;
+        };
     }
 
     /** Whether the caller should end its work, because it was stopped or interrupted. */

@@ -6,6 +6,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.resp.RespLimits;
 import io.synap.replication.log.WriteAheadLog;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.TestEventLoops;
 import io.synap.server.cluster.replica.ReplicationAdmin;
@@ -93,7 +94,8 @@ public final class RespTestServer implements AutoCloseable {
                 log != null,
                 new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 clock,
-                new SplittableRandom(1));
+                new SplittableRandom(1),
+                ClusterScheduler.system());
         RespSettings settings = change.apply(defaultSettings("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
         pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
