@@ -139,7 +139,7 @@ public final class BackupCreator {
             job.copyHistory(_ -> true);
             checkFullSync(files, directory, plan.keptSequences(), job);
             if (!includeRaftTail) {
-                if (AppliedIndex.isMember(directory)) {
+                if (AppliedIndex.isMember(files, directory)) {
                     job.markAppliedOnly();
                 }
                 return job.writeManifestAndVerify(manifest);

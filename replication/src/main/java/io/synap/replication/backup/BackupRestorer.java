@@ -39,7 +39,7 @@ public final class BackupRestorer {
             throws IOException {
         BackupCopyJob job = new BackupCopyJob(files, backup, directory);
         RepairPlan content = job.verifySourceAndInheritGaps();
-        if (AppliedIndex.isMember(backup)
+        if (AppliedIndex.isMember(files, backup)
                 && RaftLogTail.read(files, backup, content.keptSequences(), _ -> {})
                                 .operations()
                         > 0) {
@@ -57,7 +57,7 @@ public final class BackupRestorer {
         List<Long> segments = WalSegmentNames.list(files, backup);
         files.createDirectories(directory);
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            if (AppliedIndex.isMember(directory) || FullSyncReceiver.isComplete(files, directory)) {
+            if (AppliedIndex.isMember(files, directory) || FullSyncReceiver.isComplete(files, directory)) {
                 throw new IOException(directory
                         + " is not empty: it contains a Raft log or a full sync, which would change the restored data");
             }

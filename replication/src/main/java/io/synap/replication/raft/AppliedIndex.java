@@ -5,7 +5,6 @@ import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +36,8 @@ public record AppliedIndex(
     private static final String SEQUENCES = "sequences ";
 
     /** Whether a directory belongs to a member of a cluster. */
-    public static boolean isMember(Path directory) {
-        return Files.exists(directory.resolve(RAFT_DIRECTORY)) || Files.exists(directory.resolve(NAME));
+    public static boolean isMember(FileStore files, Path directory) throws IOException {
+        return files.exists(directory.resolve(RAFT_DIRECTORY)) || files.exists(directory.resolve(NAME));
     }
 
     /** The applied index of a directory; null if it belongs to no cluster. */

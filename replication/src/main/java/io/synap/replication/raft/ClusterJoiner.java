@@ -2,23 +2,25 @@ package io.synap.replication.raft;
 
 import io.synap.protocol.text.Plural;
 import io.synap.replication.raft.MemberStateMachine.State;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
+import io.synap.replication.scheduler.Task;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroup;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bootstraps a cluster together with the other servers, or joins the existing cluster. It runs on its own virtual
- * thread; any thread may close it.
+ * Bootstraps a cluster together with the other servers, or joins the existing cluster. It runs as a task of the
+ * {@link ClusterScheduler}; any thread may close it.
  *
- * <p>The thread polls the other configured members until this server is a voter:
+ * <p>The task polls the other configured members until this server is a voter:
  *
  * <ul>
  *   <li>If all members respond and none belongs to a cluster, the bootstrap member creates the Raft group, and the
@@ -46,11 +48,11 @@ final class ClusterJoiner implements AutoCloseable {
      */
     record GroupActions(GroupAction bootstrap, GroupAction join) {}
 
-    private static final long POLL_MILLIS = 200;
-    private static final long RETRY_MILLIS = 3_000;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(3);
 
     /** How long unreachable members, a missing leader or a name conflict are tolerated before they are reported. */
-    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(15);
+    private static final Duration GRACE = Duration.ofSeconds(15);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);
 
@@ -72,12 +74,13 @@ final class ClusterJoiner implements AutoCloseable {
 
     private final MembershipMonitor monitor;
     private final GroupActions actions;
-    private final long startNanos = System.nanoTime();
-    private final CountDownLatch closing = new CountDownLatch(1);
-    private long pollDelayMillis = POLL_MILLIS;
+    private final ClusterScheduler scheduler;
+    private final Deadline startupGrace;
+    private volatile @Nullable Task task;
+    private Duration pollDelay = POLL_INTERVAL;
 
-    /** The time since which another reachable member has this server's name; 0 if there is no conflict. */
-    private long nameConflictSinceNanos;
+    /** Until when another reachable member may have this server's name; null if there is no conflict. */
+    private @Nullable Deadline nameConflictDeadline;
 
     private String lastWarning = "";
 
@@ -99,6 +102,8 @@ final class ClusterJoiner implements AutoCloseable {
         this.roleListener = roleListener;
         this.monitor = monitor;
         this.actions = actions;
+        this.scheduler = groupClient.scheduler();
+        this.startupGrace = scheduler.deadline(GRACE);
     }
 
     /**
@@ -108,7 +113,8 @@ final class ClusterJoiner implements AutoCloseable {
      * @throws IOException if a member belongs to a cluster, or does not respond in time
      */
     static void ensureNoClusterExists(RaftGroupClient groupClient, String self) throws IOException {
-        long startNanos = System.nanoTime();
+        ClusterScheduler scheduler = groupClient.scheduler();
+        Deadline deadline = scheduler.deadline(GRACE.multipliedBy(2));
         for (ClusterMember other : groupClient.otherMembers(self)) {
             RaftGroupClient.BootstrapStage stage = null;
             while (stage == null) {
@@ -117,14 +123,13 @@ final class ClusterJoiner implements AutoCloseable {
                 } catch (RaftGroupClient.MemberListMismatchException e) {
                     throw e;
                 } catch (IOException e) {
-                    if (System.nanoTime() - startNanos > 2 * GRACE_NANOS) {
+                    if (deadline.isExpired() || !scheduler.trySleep(POLL_INTERVAL)) {
                         throw new IOException(
                                 other.name()
                                         + " does not answer, so it is not known whether the cluster exists already;"
                                         + " start the other members first",
                                 e);
                     }
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
                 }
             }
             if (stage != RaftGroupClient.BootstrapStage.NONE) {
@@ -135,20 +140,18 @@ final class ClusterJoiner implements AutoCloseable {
     }
 
     void start() {
-        Thread.ofVirtual().name("synap-joining").start(this::run);
+        task = scheduler.start("synap-joining", this::run);
     }
 
     private void run() {
         try {
             boolean done = false;
-            while (!done && !closing.await(pollDelayMillis, TimeUnit.MILLISECONDS)) {
+            while (!done && scheduler.trySleep(pollDelay)) {
                 done = tryBootstrapOrJoin();
             }
             if (done) {
                 membership.promote();
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
             roleListener.onFailure(e);
         }
@@ -156,7 +159,7 @@ final class ClusterJoiner implements AutoCloseable {
 
     /** Makes one attempt to bootstrap or join. Returns whether this server has become a voter. */
     private boolean tryBootstrapOrJoin() throws IOException {
-        pollDelayMillis = POLL_MILLIS;
+        pollDelay = POLL_INTERVAL;
         List<ClusterMember> unreachable = new ArrayList<>();
         boolean isBootstrapMember = groupClient.bootstrapMember().equals(self.name());
         // A spare is a standby replica that can replace a failed voter. It never initiates the bootstrap.
@@ -182,13 +185,13 @@ final class ClusterJoiner implements AutoCloseable {
         // members. Check this before findCluster, so that nodes listed in between are still queried before
         // bootstrapping.
         boolean awaitsDirectory = isBootstrapMember
-                && System.nanoTime() - startNanos < GRACE_NANOS
+                && !startupGrace.isExpired()
                 && !bootstrapGuard.directoryContainsAll(groupClient.members());
         String discoveredMember = membership.state() == State.EMPTY ? bootstrapGuard.findCluster(groupClient) : null;
         if (discoveredMember != null) {
             return tryJoinExistingCluster(discoveredMember);
         }
-        if (!unreachable.isEmpty() && System.nanoTime() - startNanos > GRACE_NANOS) {
+        if (!unreachable.isEmpty() && startupGrace.isExpired()) {
             warnIfReasonChanged("this server waits for members that do not answer: " + unreachable);
         }
         if (membership.state() != State.EMPTY || !unreachable.isEmpty()) {
@@ -250,11 +253,12 @@ final class ClusterJoiner implements AutoCloseable {
             return true;
         }
         if (ownListing == null || !ownListing.reachable()) {
-            nameConflictSinceNanos = 0;
+            nameConflictDeadline = null;
         } else {
             // Either the leader heard from this server just before it restarted, or another server has the same name.
-            nameConflictSinceNanos = nameConflictSinceNanos == 0 ? System.nanoTime() : nameConflictSinceNanos;
-            if (System.nanoTime() - nameConflictSinceNanos > GRACE_NANOS) {
+            if (nameConflictDeadline == null) {
+                nameConflictDeadline = scheduler.deadline(GRACE);
+            } else if (nameConflictDeadline.isExpired()) {
                 throw ownListing.member().nameConflictException();
             }
             return false;
@@ -276,11 +280,11 @@ final class ClusterJoiner implements AutoCloseable {
             } else {
                 // This restarts the server as a replica, unless the full sync cannot begin.
                 roleListener.onFullSyncNeeded(status.leader());
-                pollDelayMillis = RETRY_MILLIS;
+                pollDelay = RETRY_DELAY;
             }
         } catch (IOException e) {
             LOG.info("the cluster cannot be joined yet: {}", e.getMessage());
-            pollDelayMillis = RETRY_MILLIS;
+            pollDelay = RETRY_DELAY;
         }
         return false;
     }
@@ -310,7 +314,7 @@ final class ClusterJoiner implements AutoCloseable {
 
     /** Warns, after the grace period, that the cluster has no leader to admit this server. */
     private void warnIfStillLeaderless(String member) {
-        if (System.nanoTime() - startNanos > GRACE_NANOS) {
+        if (startupGrace.isExpired()) {
             warnIfReasonChanged(member
                     + " belongs to a cluster without a leader, which this server cannot join; start a majority of its"
                     + " members, or " + member + " with its own folder if it has that of another cluster");
@@ -344,6 +348,9 @@ final class ClusterJoiner implements AutoCloseable {
 
     @Override
     public void close() {
-        closing.countDown();
+        Task running = task;
+        if (running != null) {
+            running.close();
+        }
     }
 }

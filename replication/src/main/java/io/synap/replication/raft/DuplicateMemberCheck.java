@@ -1,8 +1,6 @@
 package io.synap.replication.raft;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,9 +30,7 @@ final class DuplicateMemberCheck {
 
     private static boolean isRunning(RaftGroupClient client, ClusterMember member) {
         try {
-            try (Socket probe = new Socket()) {
-                probe.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS_MAX);
-            }
+            client.provider().probe(member, CONNECT_MILLIS_MAX);
             return client.hasPeerIdOf(member);
         } catch (IOException e) {
             LOG.debug("no other server answers as {}", member, e);

@@ -5,8 +5,6 @@ import io.synap.replication.raft.v1.MembershipProtos.LeaderSuspicion;
 import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -334,8 +332,8 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private void probeLeaderPort(ClusterMember leader) throws IOException {
         // This count lets the detector ignore the probe if an append arrives meanwhile.
         long appends = detector.appendCount();
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(leader.host(), leader.port()), CONNECT_MILLIS_MAX);
+        try {
+            group.provider().probe(leader, CONNECT_MILLIS_MAX);
         } catch (ConnectException e) {
             detector.onConnectionRefused(appends);
             LockSupport.unpark(thread);

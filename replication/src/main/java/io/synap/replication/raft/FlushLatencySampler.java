@@ -1,11 +1,13 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Task;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +16,7 @@ final class FlushLatencySampler implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlushLatencySampler.class);
 
     private final MemberDiskLatencies latencies = new MemberDiskLatencies();
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private volatile @Nullable Task task;
 
     MemberDiskLatencies latencies() {
         return latencies;
@@ -25,16 +27,11 @@ final class FlushLatencySampler implements AutoCloseable {
      *
      * @param division supplies the local Ratis member; empty until it has a Raft log
      */
-    void start(Supplier<Optional<RaftServer.Division>> division) {
-        Thread.ofPlatform().daemon().name("synap-flush-latency").start(() -> {
-            try {
-                while (!closing.await(FlushLatency.TICK_MILLIS, TimeUnit.MILLISECONDS)) {
-                    division.get().ifPresent(this::sample);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
+    void start(ClusterScheduler scheduler, Supplier<Optional<RaftServer.Division>> division) {
+        task = scheduler.repeatOnPlatformThread(
+                "synap-flush-latency",
+                Duration.ofMillis(FlushLatency.TICK_MILLIS),
+                () -> division.get().ifPresent(this::sample));
     }
 
     private void sample(RaftServer.Division member) {
@@ -48,6 +45,9 @@ final class FlushLatencySampler implements AutoCloseable {
 
     @Override
     public void close() {
-        closing.countDown();
+        Task running = task;
+        if (running != null) {
+            running.close();
+        }
     }
 }

@@ -1,10 +1,9 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.scheduler.ClusterScheduler;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +22,7 @@ final class LeaderStallWatchdog {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStallWatchdog.class);
     private static final long READY_SECONDS_MAX = 10;
     private static final long STALLED_SECONDS_MAX = 5;
-    private static final Executor ONE_SECOND_DELAY =
-            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     // Seconds are measured by counting checks, so a pause of the process adds only one.
     private long secondsSinceElection;
@@ -32,38 +30,39 @@ final class LeaderStallWatchdog {
     private long lastApplied = -1;
 
     /** Called when a member was elected. */
-    static void watch(RaftServer.Division member) {
+    static void watch(ClusterScheduler scheduler, RaftServer.Division member) {
         // Use a weak reference, so that a stopped server does not retain memory that the next server in this process
         // needs.
-        new LeaderStallWatchdog()
-                .checkLater(new WeakReference<>(member), member.getInfo().getCurrentTerm());
+        WeakReference<RaftServer.Division> memberReference = new WeakReference<>(member);
+        long term = member.getInfo().getCurrentTerm();
+        LeaderStallWatchdog watchdog = new LeaderStallWatchdog();
+        scheduler.start("synap-leader-watchdog", () -> {
+            do {
+                scheduler.sleep(INTERVAL);
+            } while (watchdog.check(memberReference, term));
+        });
     }
 
-    private void checkLater(WeakReference<RaftServer.Division> memberReference, long term) {
-        ONE_SECOND_DELAY.execute(() -> {
-            RaftServer.Division member = memberReference.get();
-            if (member == null || !RaftLeadershipTransfer.isLeaderInTerm(member.getInfo(), term)) {
-                return;
-            }
-            long applied = member.getInfo().getLastAppliedIndex();
-            RaftLog log = member.getRaftLog();
-            // The leader is the bottleneck if the next entry is flushed and committed but not applied, or if a follower
-            // has flushed that entry and the leader has not.
-            boolean waitsForLeader = log.getFlushIndex() > applied
-                    ? log.getLastCommittedIndex() > applied
-                    : isAnyAhead(RaftLeadershipTransfer.matchIndexes(member).values(), log.getFlushIndex());
-            String reason = tick(member.getInfo().isLeaderReady(), applied, waitsForLeader);
-            if (reason != null && member.getRaftConf().getCurrentPeers().size() > 1) {
-                LOG.warn(
-                        "the leader {} of term {} {}, so it steps down",
-                        ClusterMember.name(member.getId()),
-                        term,
-                        reason);
-                // Step down instead of transferring the leadership, because a transfer needs a leader that is ready.
-                RaftLeadershipTransfer.stepDown(member);
-            }
-            checkLater(memberReference, term);
-        });
+    /** Runs one check. Returns false once the member is no longer the leader of this term. */
+    private boolean check(WeakReference<RaftServer.Division> memberReference, long term) {
+        RaftServer.Division member = memberReference.get();
+        if (member == null || !RaftLeadershipTransfer.isLeaderInTerm(member.getInfo(), term)) {
+            return false;
+        }
+        long applied = member.getInfo().getLastAppliedIndex();
+        RaftLog log = member.getRaftLog();
+        // The leader is the bottleneck if the next entry is flushed and committed but not applied, or if a follower
+        // has flushed that entry and the leader has not.
+        boolean waitsForLeader = log.getFlushIndex() > applied
+                ? log.getLastCommittedIndex() > applied
+                : isAnyAhead(RaftLeadershipTransfer.matchIndexes(member).values(), log.getFlushIndex());
+        String reason = tick(member.getInfo().isLeaderReady(), applied, waitsForLeader);
+        if (reason != null && member.getRaftConf().getCurrentPeers().size() > 1) {
+            LOG.warn("the leader {} of term {} {}, so it steps down", ClusterMember.name(member.getId()), term, reason);
+            // Step down instead of transferring the leadership, because a transfer needs a leader that is ready.
+            RaftLeadershipTransfer.stepDown(member);
+        }
+        return true;
     }
 
     /**

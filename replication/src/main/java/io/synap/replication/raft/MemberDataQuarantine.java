@@ -3,20 +3,19 @@ package io.synap.replication.raft;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.UnusableDataDirectoryException;
 import io.synap.replication.corruption.CorruptDataException;
-import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.tiering.HistoryFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.slf4j.Logger;
@@ -47,8 +46,8 @@ public final class MemberDataQuarantine {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberDataQuarantine.class);
 
-    private static final long LEADER_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
-    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final Duration LEADER_WAIT_MAX = Duration.ofSeconds(15);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private MemberDataQuarantine() {}
 
@@ -61,9 +60,9 @@ public final class MemberDataQuarantine {
      * @return whether the member can start
      */
     public static boolean quarantineForRejoin(
-            RaftGroupClient group, String self, Path directory, Throwable failure, Clock clock) throws IOException {
+            RaftGroupClient group, String self, FileStore files, Path directory, Throwable failure, Clock clock)
+            throws IOException {
         boolean addressChanged = failure instanceof AddressChangedException;
-        FileStore files = new DiskFileStore();
         if (!(addressChanged || isDamage(failure)) || !hasClusterData(files, directory)) {
             return false;
         }
@@ -84,7 +83,7 @@ public final class MemberDataQuarantine {
                             + " leader, and it copies their data",
                     failure);
         }
-        RaftGroupId ownClusterId = RaftNode.clusterIdOf(files, directory);
+        RaftGroupId ownClusterId = group.provider().storage(files, directory).clusterId();
         if (ownClusterId != null && !ownClusterId.equals(group.raftGroup().getGroupId())) {
             throw new IOException(
                     "the folder of this server belongs to another cluster; start it with its own folder, or with an"
@@ -127,7 +126,7 @@ public final class MemberDataQuarantine {
      * state file.
      */
     private static boolean hasClusterData(FileStore files, Path directory) throws IOException {
-        return AppliedIndex.isMember(directory) || files.exists(directory.resolve(ReplicaOfState.NAME));
+        return AppliedIndex.isMember(files, directory) || files.exists(directory.resolve(ReplicaOfState.NAME));
     }
 
     /**
@@ -135,14 +134,9 @@ public final class MemberDataQuarantine {
      * member may not respond at once.
      */
     private static boolean awaitOtherLeader(RaftGroupClient group, String self) {
-        long deadline = System.nanoTime() + LEADER_WAIT_NANOS_MAX;
-        while (!group.hasLeaderOtherThan(self)) {
-            if (System.nanoTime() - deadline > 0) {
-                return false;
-            }
-            LockSupport.parkNanos(RETRY_NANOS);
-        }
-        return true;
+        ClusterScheduler scheduler = group.scheduler();
+        return scheduler.pollUntil(
+                scheduler.deadline(LEADER_WAIT_MAX), POLL_INTERVAL, () -> group.hasLeaderOtherThan(self));
     }
 
     private static boolean isDamage(Throwable failure) {

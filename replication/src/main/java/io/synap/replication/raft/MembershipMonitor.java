@@ -3,9 +3,11 @@ package io.synap.replication.raft;
 import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.raft.v1.MembershipProtos.MatchIndexList;
 import io.synap.replication.raft.v1.MembershipProtos.SpareList;
+import io.synap.replication.scheduler.Task;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,14 +15,13 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +44,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     /** The number of periodic checks after startup that also compare cluster ids. */
     private static final int CLUSTER_ID_CHECKS = 15;
 
-    private static final long CHECK_SECONDS = 2;
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
     private static final int CHECKS_PER_SAVE = 5;
 
     private final RaftGroupClient group;
@@ -57,7 +58,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private final MemberStateMachine membership;
     private final MatchIndexes matchIndexes = new MatchIndexes();
     private final SpareNodeRegistry spares = new SpareNodeRegistry();
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private volatile @Nullable Task task;
+    private volatile boolean isClosed;
 
     /** The members whose match indexes have shown, since startup, that this member was not rolled back. */
     private final Set<RaftPeerId> rollbackCheckedWith = ConcurrentHashMap.newKeySet();
@@ -99,7 +101,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         matchIndexes.read(promotion.files(), raftFolder());
         // Run both rounds of RPCs in parallel, because each waits for unreachable members.
         CompletableFuture<Map<String, RaftGroupId>> clusterIds =
-                CompletableFuture.supplyAsync(() -> group.fetchClusterIds(self), Thread::startVirtualThread);
+                group.scheduler().submit("synap-cluster-ids", () -> group.fetchClusterIds(self));
         lastIndexAtStartup = OptionalLong.of(lastLogIndex);
         group.callOthers(self, other -> {
             matchIndexes.exchange(group, other.name());
@@ -108,8 +110,9 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         fenceIfSuperseded(clusterIds.join());
         // Only the first start after a quorum recovery has no stored Raft configuration. Check then that no other
         // member was recovered too, which would be a split brain.
-        if (RaftNode.readStoredVoters(promotion.directory(), group.raftGroup().getGroupId())
-                .isEmpty()) {
+        if (!group.provider()
+                .storage(promotion.files(), promotion.directory())
+                .hasConfiguration(group.raftGroup().getGroupId())) {
             FormerMemberFence.ensureOnlyRecovery(group.raftGroup().getGroupId(), clusterIds.join());
         }
         // Persist the indexes, so that the next start detects the rollback even if no member responds.
@@ -198,7 +201,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * @param hasCluster whether the folder already belongs to a cluster
      */
     void start(boolean hasCluster) {
-        Thread.ofVirtual().name("synap-cluster-check").start(() -> runChecks(hasCluster));
+        task = group.scheduler().start("synap-cluster-check", () -> runChecks(hasCluster));
     }
 
     /** Whether this server has applied a final, non-joint configuration that lists it as a voter. */
@@ -250,7 +253,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     /** Records the heartbeats of spares, and returns all known spares. */
     SpareList recordHeartbeatsAndListSpares(SpareList heartbeats) {
-        long now = System.nanoTime();
+        long now = group.scheduler().nanoTime();
         MembershipRpcCodec.fromProto(heartbeats).forEach(spare -> spares.onHeartbeat(spare, now));
         group.members().forEach(member -> spares.remove(member.name()));
         return MembershipRpcCodec.toProto(spares.all(now));
@@ -290,7 +293,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      */
     private void runChecks(boolean hasCluster) {
         try {
-            for (int i = 0; !closing.await(CHECK_SECONDS, TimeUnit.SECONDS); i++) {
+            for (int i = 0; group.scheduler().trySleep(CHECK_INTERVAL); i++) {
                 if (hasCluster && i < CLUSTER_ID_CHECKS) {
                     checkClusterIds();
                 } else if (membership.wasPromoted()
@@ -304,10 +307,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                 }
                 handleMembershipLoss();
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
-            if (closing.getCount() > 0) {
+            if (!isClosed) {
                 roleListener.onFailure(e);
             } else {
                 LOG.debug("a check has failed while the server stops", e);
@@ -319,8 +320,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private static boolean hasUnreachableMember(RaftServer.Division division) {
         return division.getInfo().getLeaderId() == null
                 || division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                        .anyMatch(follower ->
-                                follower.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
+                        .anyMatch(follower -> follower.getLastRpcElapsedTimeMs() > CHECK_INTERVAL.toMillis());
     }
 
     /**
@@ -427,9 +427,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private synchronized void saveMatchIndexes(boolean isFinalSave) {
         Optional<RaftServer.Division> localDivision = division();
         try {
-            if (closing.getCount() > 0
-                    && localDivision.isPresent()
-                    && promotion.files().exists(raftFolder())) {
+            if (!isClosed && localDivision.isPresent() && promotion.files().exists(raftFolder())) {
                 recordCommitIndexes(localDivision.get());
                 matchIndexes.write(promotion.files(), raftFolder());
             }
@@ -437,7 +435,11 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
             LOG.warn("the match indexes cannot be stored: {}", e.getMessage());
         } finally {
             if (isFinalSave) {
-                closing.countDown();
+                isClosed = true;
+                Task running = task;
+                if (running != null) {
+                    running.close();
+                }
             }
         }
     }

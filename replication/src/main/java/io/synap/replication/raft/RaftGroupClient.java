@@ -4,6 +4,7 @@ import io.synap.replication.raft.v1.MembershipProtos.DivergenceReport;
 import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import io.synap.replication.raft.v1.MembershipProtos.TransferRequest;
+import io.synap.replication.scheduler.ClusterScheduler;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,7 +20,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.api.GroupManagementApi;
-import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.LogInfoProto;
 import org.apache.ratis.protocol.GroupInfoReply;
 import org.apache.ratis.protocol.Message;
@@ -78,18 +78,34 @@ public final class RaftGroupClient {
     private static final TimeDuration CHANGE_TIMEOUT = TimeDuration.valueOf(10, TimeUnit.SECONDS);
 
     private final @Nullable Tls tls;
-    private final RaftClientFactory clientFactory;
+    private final ClusterScheduler scheduler;
+    private final RaftProvider provider;
+    private final RaftProvider.Clients clientFactory;
     private final TlsFailureLogger tlsFailures;
     private final RaftClientPool pool = new RaftClientPool();
     private final BootstrapGuard bootstrapGuard = new BootstrapGuard();
     private volatile RaftGroup raftGroup;
 
+    /** Creates a client that uses Ratis and the system's clock. */
     public RaftGroupClient(List<ClusterMember> members, @Nullable Tls tls) {
-        this(members, tls, new RaftClientFactory(tls), new TlsFailureLogger());
+        this(members, tls, ClusterScheduler.system(), RaftProvider.RATIS);
+    }
+
+    /** Creates a client. A {@link RaftNode} that is started with it uses the same scheduler and provider. */
+    public RaftGroupClient(
+            List<ClusterMember> members, @Nullable Tls tls, ClusterScheduler scheduler, RaftProvider provider) {
+        this(members, tls, scheduler, provider, provider.newClients(tls), new TlsFailureLogger());
     }
 
     private RaftGroupClient(
-            List<ClusterMember> members, @Nullable Tls tls, RaftClientFactory clientFactory, TlsFailureLogger logger) {
+            List<ClusterMember> members,
+            @Nullable Tls tls,
+            ClusterScheduler scheduler,
+            RaftProvider provider,
+            RaftProvider.Clients clientFactory,
+            TlsFailureLogger logger) {
+        this.scheduler = scheduler;
+        this.provider = provider;
         this.tlsFailures = logger;
         this.tls = tls;
         this.clientFactory = clientFactory;
@@ -224,8 +240,17 @@ public final class RaftGroupClient {
                 .orElseThrow(() -> new IllegalArgumentException("no member has the name " + name));
     }
 
-    Parameters ratisParameters() {
-        return clientFactory.parameters();
+    public ClusterScheduler scheduler() {
+        return scheduler;
+    }
+
+    RaftProvider provider() {
+        return provider;
+    }
+
+    @Nullable
+    Tls tls() {
+        return tls;
     }
 
     /**
@@ -298,7 +323,7 @@ public final class RaftGroupClient {
 
     /** Creates a client for other members that shares this client's certificates. */
     public RaftGroupClient newClientFor(List<ClusterMember> members) {
-        return new RaftGroupClient(members, tls, clientFactory, tlsFailures);
+        return new RaftGroupClient(members, tls, scheduler, provider, clientFactory, tlsFailures);
     }
 
     /** Fetches the spares that send heartbeats to this leader. */

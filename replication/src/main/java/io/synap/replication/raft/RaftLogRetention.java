@@ -1,8 +1,8 @@
 package io.synap.replication.raft;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.function.LongBinaryOperator;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.protocol.RaftPeer;
 
@@ -28,13 +28,16 @@ final class RaftLogRetention {
     /**
      * Returns the last entry that can be purged; negative if there is none.
      *
+     * @param lastPurgeableIndex the log's {@link RaftProvider.Storage#lastPurgeableIndex}
      * @param commits the known commit indexes of the members
      * @param servedFullSync whether this server has served a full sync within {@link #FULL_SYNC_GRACE}
      */
     static long purgeIndex(
-            Path folder, Collection<RaftPeer> members, Collection<CommitInfoProto> commits, boolean servedFullSync) {
-        long lastUnneededIndex =
-                servedFullSync ? -1 : RaftLogSegment.lastPurgeableIndex(folder, BYTES_MIN, ENTRIES_MIN);
+            LongBinaryOperator lastPurgeableIndex,
+            Collection<RaftPeer> members,
+            Collection<CommitInfoProto> commits,
+            boolean servedFullSync) {
+        long lastUnneededIndex = servedFullSync ? -1 : lastPurgeableIndex.applyAsLong(BYTES_MIN, ENTRIES_MIN);
         for (RaftPeer member : members) {
             long commitIndex = commits.stream()
                     .filter(commitInfo ->
@@ -45,6 +48,6 @@ final class RaftLogRetention {
             // Keep one more entry, because AppendEntries refers to the entry before its first entry.
             lastUnneededIndex = Math.min(lastUnneededIndex, commitIndex - 1);
         }
-        return Math.max(lastUnneededIndex, RaftLogSegment.lastPurgeableIndex(folder, BYTES_MAX, ENTRIES_MAX));
+        return Math.max(lastUnneededIndex, lastPurgeableIndex.applyAsLong(BYTES_MAX, ENTRIES_MAX));
     }
 }

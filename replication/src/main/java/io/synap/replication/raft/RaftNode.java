@@ -10,21 +10,17 @@ import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.replica.ReplicationStorage;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.ClientId;
@@ -38,10 +34,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
-import org.apache.ratis.util.AtomicFileOutputStream;
-import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,8 +42,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * This server's member of a Raft group (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm",
- * USENIX ATC 2014). Apache Ratis provides the Raft log, leader election and the transport; this class starts Ratis and
- * connects it to the {@link ReplicatedLog}. Thread-safe.
+ * USENIX ATC 2014). Apache Ratis provides the Raft log, leader election and the transport; this class starts Ratis
+ * through the {@link RaftProvider}, and connects it to the {@link ReplicatedLog}. Thread-safe.
  *
  * <p>The leader executes a write first and commits it afterwards:
  *
@@ -93,7 +86,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private final RaftTermGuard termGuard;
 
     private final FlushLatencySampler diskLatencySampler = new FlushLatencySampler();
-    private final RaftPeerReconnector reconnector = new RaftPeerReconnector();
+    private final RaftPeerReconnector reconnector;
     private @Nullable ClusterJoiner joiner;
 
     private RaftNode(
@@ -111,6 +104,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         this.monitor = monitor;
         this.earlyElection = earlyElection;
         this.termGuard = termGuard;
+        this.reconnector = new RaftPeerReconnector(group.provider());
     }
 
     /**
@@ -138,7 +132,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         // Refuse a folder whose cluster was recovered without it after a quorum loss, or whose own recovery is
         // unfinished.
         FormerMemberFence.ensureStartable(storage.files(), directory);
-        RaftGroupId storedClusterId = clusterIdOf(storage.files(), directory);
+        RaftGroupId storedClusterId = raftStorage(storage, group).clusterId();
         AppliedIndex appliedIndex =
                 loadOrBootstrapAppliedIndex(storage, storedClusterId, mayBootstrapWithData, group, name);
         // A server that bootstraps with existing data is the only initial voter. The other members get that data by a
@@ -148,36 +142,38 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 new MemberStateMachine(storage.files(), directory, storedClusterId != null, appliedIndex);
         State initialState = membership.state();
         ClusterMember self = group.member(name);
-        ensurePortFree(host, self.port());
+        ensurePortFree(group.provider(), host, self.port());
         DuplicateMemberCheck.ensureAbsent(group, self);
         MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, memberStatus);
         RaftStateMachine stateMachine = new RaftStateMachine(
                 group, log, storage.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
         RaftTermGuard termGuard = new RaftTermGuard(log::stepDown);
-        EarlyElection earlyElection = new EarlyElection(group, termGuard, System::nanoTime);
-        RaftServer.Builder builder = ratisServerBuilder(
-                        group, self, host, directory, stateMachine, termGuard, earlyElection)
-                .setOption(storedClusterId == null ? StartupOption.FORMAT : StartupOption.RECOVER);
+        EarlyElection earlyElection = new EarlyElection(group, termGuard, group.scheduler()::nanoTime);
         long lastIndex = -1;
         if (storedClusterId != null) {
             group.setClusterId(storedClusterId);
-            lastIndex = RaftStorageCheck.verifyAndRepair(
-                    storage.files(), raftStorageDirectory(directory, storedClusterId), appliedIndex);
+            lastIndex = raftStorage(storage, group).verifyAndRepair(storedClusterId, appliedIndex);
         }
-        if (storedClusterId != null || isSoleInitialVoter) {
-            // A server that is catching up starts without peers, because the configured list would let it vote before
-            // it was added.
-            builder.setGroup(group.raftGroupOf(
-                    initialState == State.CATCHING_UP
-                            ? List.of()
-                            : isSoleInitialVoter ? List.of(self) : group.initialVoters()));
-        }
-        RaftServer server = builder.build();
+        Optional<RaftGroup> initialGroup = storedClusterId != null || isSoleInitialVoter
+                ? Optional.of(group.raftGroupOf(initialPeers(group, self, initialState, isSoleInitialVoter)))
+                : Optional.empty();
+        var options = new RaftProvider.ServerOptions(
+                group,
+                self,
+                host,
+                storage.files(),
+                directory,
+                storedClusterId != null,
+                initialGroup,
+                stateMachine,
+                termGuard,
+                earlyElection::onStreamClosed);
+        RaftServer server = group.provider().newServer(options);
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
         rpcHandler.attach(monitor, earlyElection);
         RaftNode node = new RaftNode(log, group, stateMachine, server, monitor, earlyElection, termGuard);
-        node.startServer(directory, storedClusterId, lastIndex, initialState, self, roleListener);
-        monitor.start(storedClusterId != null || isSoleInitialVoter);
+        node.startServer(storage, storedClusterId, lastIndex, initialState, self, roleListener);
+        monitor.start(initialGroup.isPresent());
         if (initialState == State.RECOVERING) {
             // RECOVERING means that this server already is a voter, so it need not join.
             membership.resume();
@@ -195,7 +191,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * @param lastIndex the last Raft index in the directory, for the rollback check
      */
     private void startServer(
-            Path directory,
+            ReplicationStorage storage,
             @Nullable RaftGroupId storedClusterId,
             long lastIndex,
             State initialState,
@@ -208,8 +204,11 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 server.start();
             } else {
                 // This guard restricts the member's vote if an incomplete last entry was removed from its log.
-                TornTailGuard tornTail =
-                        new TornTailGuard(raftStorageDirectory(directory, storedClusterId), server, storedClusterId);
+                TornTailGuard tornTail = new TornTailGuard(
+                        storage.files(),
+                        raftStorageDirectory(storage.directory(), storedClusterId),
+                        server,
+                        storedClusterId);
                 termGuard.setListeners(tornTail, earlyElection, monitor);
                 monitor.runStartupSafetyChecks(lastIndex);
                 server.start();
@@ -225,17 +224,17 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throw e;
         }
         group.pool().open();
-        diskLatencySampler.start(monitor::division);
-        reconnector.start(monitor::division);
+        diskLatencySampler.start(group.scheduler(), monitor::division);
+        reconnector.start(group.scheduler(), monitor::division);
         earlyElection.declineCandidacyWhen(
                 () -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
         earlyElection.start();
     }
 
     /** Checks the port in advance, because Ratis exits the process if it cannot listen. */
-    private static void ensurePortFree(String host, int port) throws IOException {
-        try (ServerSocket probe = new ServerSocket()) {
-            probe.bind(new InetSocketAddress(host, port));
+    private static void ensurePortFree(RaftProvider provider, String host, int port) throws IOException {
+        try {
+            provider.ensurePortFree(host, port);
         } catch (IOException e) {
             throw new IOException(
                     "cannot listen for members on " + host + ":" + port + " (" + e.getMessage()
@@ -245,25 +244,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
     }
 
-    private static RaftServer.Builder ratisServerBuilder(
-            RaftGroupClient group,
-            ClusterMember self,
-            String host,
-            Path directory,
-            RaftStateMachine stateMachine,
-            RaftTermGuard termGuard,
-            EarlyElection earlyElection) {
-        Parameters parameters = group.ratisParameters();
-        parameters.put(RaftTransport.GUARD, termGuard, RaftTermGuard.class);
-        GrpcConfigKeys.Server.setServicesCustomizer(
-                parameters,
-                (services, _) -> services.intercept(new DurableRaftReplyInterceptor(stateMachine))
-                        .intercept(new AppendStreamInterceptor(earlyElection::onStreamClosed)));
-        return RaftServer.newBuilder()
-                .setStateMachine(stateMachine)
-                .setServerId(self.id())
-                .setParameters(parameters)
-                .setProperties(RatisProperties.of(directory, host, self));
+    private static List<ClusterMember> initialPeers(
+            RaftGroupClient group, ClusterMember self, State initialState, boolean isSoleInitialVoter) {
+        // A server that is catching up starts without peers, because the configured list would let it vote before it
+        // was added.
+        if (initialState == State.CATCHING_UP) {
+            return List.of();
+        }
+        return isSoleInitialVoter ? List.of(self) : group.initialVoters();
     }
 
     private void startJoiner(
@@ -374,19 +362,24 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * @param appliedIndex the last entry that the full sync contains
      */
     public static void installConfiguration(
-            ReplicationStorage storage, String clusterId, String self, AppliedIndex appliedIndex, ClusterStatus status)
+            ReplicationStorage storage,
+            RaftGroupClient group,
+            String self,
+            AppliedIndex appliedIndex,
+            ClusterStatus status)
             throws IOException {
         Path directory = storage.directory();
-        RaftGroupId id = clusterIdOf(storage.files(), directory);
+        RaftProvider.Storage raftStorage = raftStorage(storage, group);
+        RaftGroupId id = raftStorage.clusterId();
         if (id == null || status.member(self).isEmpty()) {
-            MemberStateMachine.markSynced(storage.files(), directory, clusterId);
+            MemberStateMachine.markSynced(storage.files(), directory, group.clusterIdText());
         }
         if (id == null) {
             return;
         }
         if (status.member(self).isEmpty()) {
             // The server fell behind while it was being added, so it must join again.
-            FileUtils.deleteFully(directory.resolve(AppliedIndex.RAFT_DIRECTORY));
+            raftStorage.delete();
             return;
         }
         LogEntryProto entry = LogEntryProto.newBuilder()
@@ -395,30 +388,25 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder()
                         .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftGroupClient.toRaftPeers(status.voters()))))
                 .build();
-        Path file = raftStorageDirectory(directory, id).resolve(CONFIGURATION_FILE);
-        // Clear the recorded checksum of the configuration file before replacing the file. The next start records the
-        // checksum of the replacement.
-        RaftWatermark.store(
-                raftStorageDirectory(directory, id),
-                RaftWatermark.read(raftStorageDirectory(directory, id)).withConfiguration(new byte[0]));
-        try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
-            entry.writeTo(out);
-        }
-        storage.files().syncDirectory(raftStorageDirectory(directory, id).resolve(CURRENT_DIRECTORY));
+        raftStorage.storeConfiguration(id, entry);
+    }
+
+    private static RaftProvider.Storage raftStorage(ReplicationStorage storage, RaftGroupClient group) {
+        return group.provider().storage(storage.files(), storage.directory());
     }
 
     /** Whether a directory has a Raft log of this cluster. */
-    public static boolean hasRaftLog(ReplicationStorage storage, String clusterId) throws IOException {
-        RaftGroupId id = clusterIdOf(storage.files(), storage.directory());
-        return id != null && id.getUuid().toString().equals(clusterId);
+    public static boolean hasRaftLog(ReplicationStorage storage, RaftGroupClient group) throws IOException {
+        return group.raftGroup().getGroupId().equals(raftStorage(storage, group).clusterId());
     }
 
     /**
      * Whether a directory has applied an entry of this cluster after the index, and its data still contains that entry.
      */
-    public static boolean hasAppliedAfter(ReplicationStorage storage, String clusterId, long index) throws IOException {
+    public static boolean hasAppliedAfter(ReplicationStorage storage, RaftGroupClient group, long index)
+            throws IOException {
         AppliedIndex ownApplied =
-                hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
+                hasRaftLog(storage, group) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
         if (ownApplied == null || ownApplied.index() <= index) {
             return false;
         }
@@ -430,14 +418,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * Whether the member can resume at the target without losing an applied entry: each later one is still in its data
      * or its Raft log.
      */
-    public static boolean canResumeAt(ReplicationStorage storage, String clusterId, AppliedIndex target)
+    public static boolean canResumeAt(ReplicationStorage storage, RaftGroupClient group, AppliedIndex target)
             throws IOException {
         AppliedIndex ownApplied =
-                hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
+                hasRaftLog(storage, group) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
         return ownApplied == null
                 || ownApplied.index() <= target.index()
-                || hasAppliedAfter(storage, clusterId, target.index())
-                || RaftLogSegment.continuesAfter(storage.directory().resolve(AppliedIndex.RAFT_DIRECTORY), target);
+                || hasAppliedAfter(storage, group, target.index())
+                || raftStorage(storage, group).continuesAfter(target);
     }
 
     /** The voters that a directory has last applied. */

@@ -1,20 +1,20 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Task;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,28 +29,27 @@ final class RaftPeerReconnector implements AutoCloseable {
     static final int FAILED_PROBES_MIN = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftPeerReconnector.class);
-    private static final long INTERVAL_MILLIS = 1_000;
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final int CONNECT_MILLIS_MAX = 1_000;
     private static final long SILENCE_MILLIS_MAX = 2_000;
 
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final RaftProvider provider;
+    private volatile @Nullable Task task;
 
     /** The number of consecutive failed probes of each member. Confined to the thread that calls {@link #check}. */
     private final Map<RaftPeerId, Integer> failedProbes = new HashMap<>();
 
-    /** Starts the probe thread. The division is empty until the member has a Raft log. */
-    void start(Supplier<Optional<RaftServer.Division>> division) {
-        Thread.ofPlatform().daemon().name("synap-raft-reconnect").start(() -> {
+    RaftPeerReconnector(RaftProvider provider) {
+        this.provider = provider;
+    }
+
+    /** Starts the probe task. The division is empty until the member has a Raft log. */
+    void start(ClusterScheduler scheduler, Supplier<Optional<RaftServer.Division>> division) {
+        task = scheduler.repeatOnPlatformThread("synap-raft-reconnect", INTERVAL, () -> {
             try {
-                while (!closing.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-                    try {
-                        division.get().ifPresent(this::check);
-                    } catch (RuntimeException e) {
-                        LOG.debug("Ratis does not report its role while it starts or stops", e);
-                    }
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+                division.get().ifPresent(this::check);
+            } catch (RuntimeException e) {
+                LOG.debug("Ratis does not report its role while it starts or stops", e);
             }
         });
     }
@@ -71,7 +70,8 @@ final class RaftPeerReconnector implements AutoCloseable {
             }
             failedProbes.remove(id);
             if (failed >= FAILED_PROBES_MIN) {
-                reconnect(self, id);
+                LOG.info("{} is reachable again, so this member reconnects to it", ClusterMember.name(id));
+                provider.reconnect(self, id);
             }
         }
     }
@@ -86,10 +86,10 @@ final class RaftPeerReconnector implements AutoCloseable {
                         && follower.getLastRpcElapsedTimeMs() > SILENCE_MILLIS_MAX);
     }
 
-    private static boolean probe(RaftPeer peer, boolean isLeader) {
+    private boolean probe(RaftPeer peer, boolean isLeader) {
         ClusterMember member = new ClusterMember(ClusterMember.name(peer.getId()), peer.getAddress());
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS_MAX);
+        try {
+            provider.probe(member, CONNECT_MILLIS_MAX);
             return true;
         } catch (ConnectException e) {
             // A refused connection counts as reachable for a leader, whose log appender reconnects by itself. A
@@ -101,19 +101,11 @@ final class RaftPeerReconnector implements AutoCloseable {
         }
     }
 
-    private static void reconnect(RaftServer.Division self, RaftPeerId peer) {
-        LOG.info("{} is reachable again, so this member reconnects to it", ClusterMember.name(peer));
-        // The interrupt makes Ratis cancel pending RPCs instead of waiting three seconds for each channel.
-        Thread.currentThread().interrupt();
-        try {
-            RaftTransport.unguarded(self).getProxies().resetProxy(peer);
-        } finally {
-            var _ = Thread.interrupted();
-        }
-    }
-
     @Override
     public void close() {
-        closing.countDown();
+        Task running = task;
+        if (running != null) {
+            running.close();
+        }
     }
 }

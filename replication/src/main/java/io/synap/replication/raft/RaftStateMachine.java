@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A failure to apply, sync or checkpoint is fatal, and is reported to {@link RoleListener#onFailure}.
  */
-final class RaftStateMachine extends BaseStateMachine {
+public final class RaftStateMachine extends BaseStateMachine {
     /** A Raft snapshot without files: the data directory is the snapshot. */
     private record DirectoryAsSnapshot(TermIndex termIndex) implements SnapshotInfo {
         @Override
@@ -76,11 +76,11 @@ final class RaftStateMachine extends BaseStateMachine {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftStateMachine.class);
     private static final long FULL_SYNC_START_SECONDS_MAX = 10;
-    // A checkpoint is taken after 64 MB or 2,048 entries. This bounds what a restart applies again.
+    /** A checkpoint is taken after this size or {@link RaftProvider#checkpointEntries}, which bounds what a restart applies again. */
     private static final long CHECKPOINT_BYTES = 64 << 20;
 
     /** Each entry counts as at least this many bytes, so that one counter enforces both checkpoint limits. */
-    private static final long ENTRY_BYTES_MIN = CHECKPOINT_BYTES / 2_048;
+    private final long entryBytesMin;
 
     private final RaftGroupClient group;
     private final ReplicatedLog log;
@@ -150,6 +150,7 @@ final class RaftStateMachine extends BaseStateMachine {
             MembershipRpcHandler rpcHandler,
             Runnable onRemoved)
             throws IOException {
+        this.entryBytesMin = CHECKPOINT_BYTES / group.provider().checkpointEntries();
         this.group = group;
         this.log = log;
         this.files = files;
@@ -168,9 +169,20 @@ final class RaftStateMachine extends BaseStateMachine {
         }
     }
 
+    /** Called before the log is opened. The storage is null if the {@link RaftProvider} has no files to guard. */
     @Override
-    public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage) throws IOException {
-        super.initialize(server, group, storage);
+    public void initialize(RaftServer server, RaftGroupId id, @Nullable RaftStorage storage) throws IOException {
+        super.initialize(server, id, storage);
+        if (storage != null) {
+            guardStorage(storage);
+        }
+        AppliedIndex appliedIndex = checkpointed;
+        if (appliedIndex != null) {
+            setLastAppliedTermIndex(TermIndex.valueOf(appliedIndex.term(), appliedIndex.index()));
+        }
+    }
+
+    private void guardStorage(RaftStorage storage) throws IOException {
         closeWatermark();
         // Create the watermark before the directory syncer, which makes the file's directory entry durable.
         RaftWatermark opened =
@@ -178,11 +190,7 @@ final class RaftStateMachine extends BaseStateMachine {
         opened.startSyncing(roleListener::onFailure);
         watermark = opened;
         directorySyncer = new RaftDirectorySyncer(
-                files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime);
-        AppliedIndex appliedIndex = checkpointed;
-        if (appliedIndex != null) {
-            setLastAppliedTermIndex(TermIndex.valueOf(appliedIndex.term(), appliedIndex.index()));
-        }
+                files, storage.getStorageDir().getCurrentDir().toPath(), group.scheduler()::nanoTime);
     }
 
     @Override
@@ -300,7 +308,7 @@ final class RaftStateMachine extends BaseStateMachine {
             // A recent retention hold on the local log indicates a full sync, whose receiver will need the entries that
             // follow it.
             long unneededIndex = RaftLogRetention.purgeIndex(
-                    directory.resolve(AppliedIndex.RAFT_DIRECTORY),
+                    group.provider().storage(files, directory)::lastPurgeableIndex,
                     member.getRaftConf().getAllPeers(),
                     member.getCommitInfos(),
                     log.localLog().retentionHolds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
@@ -381,7 +389,7 @@ final class RaftStateMachine extends BaseStateMachine {
                         log.lastEntryNumber(),
                         log.lastEntrySequences());
             }
-            bytesSinceCheckpoint += Math.max(content.length, ENTRY_BYTES_MIN);
+            bytesSinceCheckpoint += Math.max(content.length, entryBytesMin);
             if (bytesSinceCheckpoint >= CHECKPOINT_BYTES) {
                 bytesSinceCheckpoint = 0;
                 checkpointExecutor.execute(this::checkpointAndPurge);
@@ -485,12 +493,12 @@ final class RaftStateMachine extends BaseStateMachine {
     }
 
     @Override
-    public void notifyLeaderChanged(RaftGroupMemberId group, RaftPeerId leader) {
+    public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
         boolean isSelf = leader != null && leader.equals(getId());
         if (isSelf) {
             // The new leader has voted for itself. Record that vote before it sends any entry.
             syncAndRecordVote();
-            LeaderStallWatchdog.watch(division());
+            LeaderStallWatchdog.watch(group.scheduler(), division());
         } else if (isLeader) {
             roleListener.onStepDown();
         } else {

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Second, after an RPC has turned a candidate into a follower, its election thread can still overwrite the stored
  * term or declare it the leader. This class detects both cases, and restarts the member.
  */
-final class RaftTermGuard {
+public final class RaftTermGuard {
     /** Intercepts the RPCs of other members before Ratis handles them, outside the lock. An exception fails the RPC. */
     interface Listener {
         void beforeAppend(RaftServer.Division member, AppendEntriesRequestProto request) throws IOException;
@@ -116,7 +116,7 @@ final class RaftTermGuard {
     }
 
     /** Returns a proxy of the server that guards incoming RPCs. The transport must call this proxy. */
-    RaftServer wrap(RaftServer server) {
+    public RaftServer wrap(RaftServer server) {
         InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
             case "appendEntriesAsync" -> handleAppendEntries(server, (AppendEntriesRequestProto) arguments[0]);
             case "requestVote" -> handleVoteRequest(server, (RequestVoteRequestProto) arguments[0]);

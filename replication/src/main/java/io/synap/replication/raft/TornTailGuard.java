@@ -49,11 +49,11 @@ final class TornTailGuard implements RaftTermGuard.Listener {
      *
      * @param folder the storage directory of the Raft group
      */
-    TornTailGuard(Path folder, RaftServer server, RaftGroupId id) {
+    TornTailGuard(FileStore files, Path folder, RaftServer server, RaftGroupId id) throws IOException {
         this.marker = folder.resolve(NAME);
         this.server = server;
         this.id = id;
-        this.isRestricted = Files.exists(marker);
+        this.isRestricted = files.exists(marker);
     }
 
     /** Writes the marker file. Must be called before the torn tail is truncated. */

@@ -36,7 +36,7 @@ final class RaftLogRetentionTest {
 
     private long purgeIndex(boolean servedFullSync, long... commits) {
         return RaftLogRetention.purgeIndex(
-                folder,
+                (bytes, entries) -> RaftLogSegment.lastPurgeableIndex(folder, bytes, entries),
                 MEMBERS,
                 IntStream.range(0, commits.length)
                         .mapToObj(i -> ProtoUtils.toCommitInfoProto(MEMBERS.get(i), commits[i]))

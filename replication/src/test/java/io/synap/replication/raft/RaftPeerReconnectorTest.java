@@ -41,7 +41,7 @@ final class RaftPeerReconnectorTest {
 
     private final RaftGroupId id = RaftGroupId.randomId();
     private final List<Closeable> resources = new ArrayList<>();
-    private final RaftPeerReconnector reconnector = new RaftPeerReconnector();
+    private final RaftPeerReconnector reconnector = new RaftPeerReconnector(RaftProvider.RATIS);
     private List<ClusterMember> members;
     private ServerSocket silent;
 

@@ -38,7 +38,7 @@ final class TornTailGuardTest {
         try {
             member.ratis.appendEntries(member.append(LEADER, 1, null, new byte[1]));
             TornTailGuard.mark(new DiskFileStore(), folder);
-            member.guard.setListeners(new TornTailGuard(folder, member.ratis, member.id));
+            member.guard.setListeners(new TornTailGuard(new DiskFileStore(), folder, member.ratis, member.id));
 
             assertThat(grants(member, RIVAL, 2, KEPT))
                     .as("while the former leader is silent")

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.MemberCapabilities;
@@ -202,7 +203,12 @@ public final class ClusterWiring {
         RaftGroupClient group = group(config);
         return group != null
                 && MemberDataQuarantine.quarantineForRejoin(
-                        group, config.cluster().node(), config.persistence().dir(), failure, clock);
+                        group,
+                        config.cluster().node(),
+                        new DiskFileStore(),
+                        config.persistence().dir(),
+                        failure,
+                        clock);
     }
 
     private static Map<String, String> limitSettings(SynapConfig config) {

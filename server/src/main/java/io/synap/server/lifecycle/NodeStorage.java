@@ -217,11 +217,11 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * unclean shutdown. It must then skip ahead in its sequence numbers, so that those of the lost writes are not
      * reused.
      */
-    private static boolean bootstrapsAfterDataLoss(SynapConfig config, NodePersistence persistence) {
+    private static boolean bootstrapsAfterDataLoss(SynapConfig config, NodePersistence persistence) throws IOException {
         RecoveryReport recovery = persistence.recovery();
         return config.cluster().enabled()
                 && config.cluster().keepData()
-                && !AppliedIndex.isMember(persistence.directory())
+                && !AppliedIndex.isMember(new DiskFileStore(), persistence.directory())
                 && recovery.sequences().total() > 0
                 && (recovery.history().beginsAfterLossAt(recovery.sequences())
                         || !(recovery.endState() instanceof WalEndState.Closed));
@@ -233,7 +233,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      */
     private static void checkStartupPreconditions(SynapConfig config) throws IOException {
         PersistenceConfig persistenceConfig = config.persistence();
-        if (!config.cluster().enabled() && AppliedIndex.isMember(persistenceConfig.dir())) {
+        if (!config.cluster().enabled() && AppliedIndex.isMember(new DiskFileStore(), persistenceConfig.dir())) {
             throw new IOException(persistenceConfig.dir()
                     + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"
                     + " './synap backup' and './synap restore' for a standalone server");

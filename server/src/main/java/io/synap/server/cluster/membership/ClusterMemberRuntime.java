@@ -167,7 +167,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         ClusterMember ownMember = dependencies.raftClient().member(self);
         leaderTracker.add(new LeaderTracker.Server(
                 self, ownMember.host(), dependencies.clientPorts().get(), leaderTracker.token()));
-        if (!AppliedIndex.isMember(storage().directory())) {
+        if (!AppliedIndex.isMember(storage().files(), storage().directory())) {
             statusPoller.markBootstrapping();
         }
         shardGroupRpcServer.start();

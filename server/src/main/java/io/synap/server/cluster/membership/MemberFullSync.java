@@ -196,7 +196,7 @@ public final class MemberFullSync implements AutoCloseable {
      * earlier target is safe, because the local Raft log keeps all entries that this voter has acknowledged.
      */
     private boolean isVoterOfLeaderlessGroup() throws IOException {
-        ClusterStatus status = RaftNode.hasRaftLog(storage(), raftClient.clusterIdText()) ? fetchClusterStatus() : null;
+        ClusterStatus status = RaftNode.hasRaftLog(storage(), raftClient) ? fetchClusterStatus() : null;
         return status != null && status.leader().isEmpty();
     }
 
@@ -214,8 +214,7 @@ public final class MemberFullSync implements AutoCloseable {
      * because a voter must rejoin even if its source is lost.
      */
     private boolean hasClusterData(ClusterStatus status) throws IOException {
-        return isStreamingFromMember()
-                || (status.leader().isEmpty() && RaftNode.hasRaftLog(storage(), raftClient.clusterIdText()));
+        return isStreamingFromMember() || (status.leader().isEmpty() && RaftNode.hasRaftLog(storage(), raftClient));
     }
 
     private boolean hasCaughtUpWith(MemberStatus member) {
@@ -267,7 +266,7 @@ public final class MemberFullSync implements AutoCloseable {
      * leader its source may be behind the entries that the voter had applied.
      */
     private boolean canResumeAt(AppliedIndex index) throws IOException {
-        boolean resumes = RaftNode.canResumeAt(storage(), raftClient.clusterIdText(), index);
+        boolean resumes = RaftNode.canResumeAt(storage(), raftClient, index);
         if (!resumes && !hasLoggedMissingEntries) {
             LOG.warn("this server does not vote before a member has the entries that it had applied; start the others");
             hasLoggedMissingEntries = true;
@@ -376,9 +375,8 @@ public final class MemberFullSync implements AutoCloseable {
         storage().log().awaitSynced(storage().log().appended());
         // Do not move a voter's stored applied index backwards. Without a leader, the target can come from a lagging
         // member, and lie before the start of the local Raft log.
-        if (status.member(self).isEmpty()
-                || !RaftNode.hasAppliedAfter(storage(), raftClient.clusterIdText(), appliedIndex.index())) {
-            RaftNode.installConfiguration(storage(), raftClient.clusterIdText(), self, appliedIndex, status);
+        if (status.member(self).isEmpty() || !RaftNode.hasAppliedAfter(storage(), raftClient, appliedIndex.index())) {
+            RaftNode.installConfiguration(storage(), raftClient, self, appliedIndex, status);
             appliedIndex.write(storage().files(), storage().directory());
         }
         LOG.info(

@@ -94,7 +94,7 @@ final class ForeignSpareTest {
             Eventually.until(() -> !present.instance().equals(led));
             assertThat(status().leader()).isEmpty();
             assertThat(RaftNode.hasRaftLog(
-                            Objects.requireNonNull(present.storage().storage()), group().clusterIdText()))
+                            Objects.requireNonNull(present.storage().storage()), group()))
                     .as("a voter could return from a full sync")
                     .isTrue();
             Logger logger =
