@@ -181,7 +181,7 @@ final class ClassRewriter {
         if (hook == null) {
             code.with(call);
         } else {
-            callHook(code, "isSimulated").ifThenElse(simulated -> callHook(simulated, hook), real -> real.with(call));
+            callHook(code, hook.equals("start") ? "startsSimulatedThread" : "isSimulated").ifThenElse(simulated -> callHook(simulated, hook), real -> real.with(call));
         }
     }
 

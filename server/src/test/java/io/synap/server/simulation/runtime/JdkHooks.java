@@ -62,6 +62,11 @@ public final class JdkHooks {
         return false;
     }
 
+    /** A static initializer starts a real thread, such as a cleaner, because it belongs to the JVM and not to a process. */
+    public static boolean startsSimulatedThread() {
+        return isSimulated() && !JdkInternals.isInUpcall();
+    }
+
     @SuppressWarnings("DoNotCall") // The continuation runs the thread's body.
     public static void start(Thread thread) {
         Simulator.running().startThread(SimulatedProcess.current(), thread, thread::run);
