@@ -34,7 +34,12 @@ public final class SerialExecutor implements Executor {
         if (action != null) {
             // Request the next run first, because the action may throw.
             task.wake();
-            action.run();
+            try {
+                action.run();
+            } finally {
+                // An interrupt status that the action leaves behind must not stop the executor.
+                var _ = Thread.interrupted();
+            }
         }
     }
 

@@ -43,7 +43,7 @@ final class AccessControlWiring implements AutoCloseable {
         rules.add(new NodeRoleCheck(node));
         rules.addAll(extraRules);
         if (config.rateLimit().enabled()) {
-            rules.add(new RateLimitCheck(limiters(settings(config.rateLimit()))));
+            rules.add(new RateLimitCheck(limiters(node, settings(config.rateLimit()))));
         }
         // This rule refuses clients until the node's shard group has been added to the cluster.
         AccessControl.Rule pendingGroup = grid.createPendingGroupRule(node);
@@ -56,12 +56,12 @@ final class AccessControlWiring implements AutoCloseable {
     /**
      * Creates the rate limiters. With a grid (the Hazelcast message bus between nodes), the nodes share their quotas.
      */
-    private RateLimiterRegistry limiters(RateLimitSettings settings) throws IOException {
+    private RateLimiterRegistry limiters(DataNode node, RateLimitSettings settings) throws IOException {
         if (!grid.grid().isEnabled()) {
             return new RateLimiterRegistry(settings);
         }
-        QuotaSettlement started =
-                QuotaSettlement.start(grid.grid(), settings, ReplicationWiring.secret(config.replication()));
+        QuotaSettlement started = QuotaSettlement.start(
+                grid.grid(), settings, ReplicationWiring.secret(config.replication()), node.scheduler());
         settlement = started;
         telemetry.add(started);
         return new RateLimiterRegistry(started.quotas());

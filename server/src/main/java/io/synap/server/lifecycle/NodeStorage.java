@@ -189,7 +189,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static void initMembership(
             SynapConfig config, DataNode node, ReplicaOfState replicaOf, SecureRandom random) {
         if (config.cluster().enabled()) {
-            LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
+            LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random, node.scheduler()::nanoTime);
             leadership.links().setServesReads(config.cluster().reads() == ReadLocation.MEMBER);
             node.setLeaderTracker(leadership);
         } else if (replicaOf.isPrimary()) {

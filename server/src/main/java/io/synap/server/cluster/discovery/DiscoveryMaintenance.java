@@ -65,7 +65,7 @@ public final class DiscoveryMaintenance {
     private void run() throws InterruptedException {
         Semaphore changed = new Semaphore(0);
         try (ClusterGrid.Registration _ = grid.onChange(changed::release)) {
-            while (true) {
+            while (!node.scheduler().isStopping()) {
                 maintain();
                 var _ = changed.tryAcquire(INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
             }
@@ -80,7 +80,7 @@ public final class DiscoveryMaintenance {
         } catch (IOException | RuntimeException e) {
             LOG.debug("discovery is incomplete", e);
             String reason = String.valueOf(e.getMessage());
-            if (!reason.equals(lastWarning) && !Thread.currentThread().isInterrupted()) {
+            if (!reason.equals(lastWarning) && !node.scheduler().isStopping()) {
                 LOG.warn("discovery of the group {} is incomplete: {}", groupName, reason);
             }
             lastWarning = reason;

@@ -2,6 +2,7 @@ package io.synap.server.cluster.discovery;
 
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.grid.GridNode;
 import io.synap.server.cluster.grid.GridSeeds;
@@ -11,6 +12,7 @@ import io.synap.server.cluster.sharding.ShardGroupNameClient.Placement;
 import io.synap.server.config.GridConfig;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +31,7 @@ public final class GroupDiscovery {
      * Nodes that start together find each other within this time after their grid has started. A longer wait logs a
      * warning.
      */
-    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
     private static final long RETRY_MILLIS = 250;
     private static final long LATE_RETRY_MILLIS = 1_000;
@@ -62,15 +64,15 @@ public final class GroupDiscovery {
 
     private DiscoveredMembers retryUntilDiscovered(Semaphore changed) throws InterruptedException {
         LOG.info("{} is discovering group {} of cluster {}", self, config.group(), config.cluster());
-        long startNanos = System.nanoTime();
+        Deadline graceEnd = raftClient.scheduler().deadline(GRACE_PERIOD);
         String lastWarning = "";
         while (true) {
             SignedGrid.Status status = grid.status();
             // The grace period does not run while the grid is still starting.
             if (!status.running() && status.failure().isEmpty()) {
-                startNanos = System.nanoTime();
+                graceEnd = raftClient.scheduler().deadline(GRACE_PERIOD);
             }
-            boolean isLate = System.nanoTime() - startNanos > GRACE_NANOS;
+            boolean isLate = graceEnd.isExpired();
             try {
                 DiscoveredMembers discovered = tryDiscover();
                 LOG.info(

@@ -1,5 +1,6 @@
 package io.synap.server.cluster.forwarding;
 
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
@@ -18,6 +19,7 @@ import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -87,6 +89,8 @@ public final class LeaderRouter {
      */
     private static final long LEADERLESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
+    private static final Duration LEADER_TIMEOUT = Duration.ofMillis(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+
     private final DataNode node;
     private final Vertx vertx;
     private final Context context;
@@ -120,7 +124,7 @@ public final class LeaderRouter {
             leaderTracker.onChange(wake);
             node.onRoleOrPlacementChange(0, wake);
             vertx.setPeriodic(SWEEP_MILLIS, _ -> {
-                abortLeaderlessRequests(leaderTracker, System.nanoTime());
+                abortLeaderlessRequests(leaderTracker, node.scheduler().nanoTime());
                 maintainSessions(leaderTracker);
             });
         }
@@ -220,11 +224,11 @@ public final class LeaderRouter {
         if (shard == ShardGroupTopology.LEADER) {
             routeToLeader(request);
         } else {
-            pollShardLeader(shard, request, newLeaderDeadlineNanos());
+            pollShardLeader(shard, request, newLeaderDeadline());
         }
     }
 
-    private void pollShardLeader(int shard, Request request, long deadline) {
+    private void pollShardLeader(int shard, Request request, Deadline deadline) {
         int group = node.groups().servingGroup(shard);
         Server leader = node.groups().leader(group);
         Runnable retry = () -> {
@@ -237,14 +241,14 @@ public final class LeaderRouter {
 
     /** Polls for the leader of this node's group, until the request's deadline. */
     public void routeToLeader(Request request) {
-        pollOwnLeader(request, newLeaderDeadlineNanos());
+        pollOwnLeader(request, newLeaderDeadline());
     }
 
-    private static long newLeaderDeadlineNanos() {
-        return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+    private Deadline newLeaderDeadline() {
+        return node.scheduler().deadline(LEADER_TIMEOUT);
     }
 
-    private void pollOwnLeader(Request request, long deadline) {
+    private void pollOwnLeader(Request request, Deadline deadline) {
         LeaderTracker leaderTracker = node.leaderTracker();
         Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
         Runnable retry = () -> scheduleRetry(() -> pollOwnLeader(request, deadline));
@@ -252,10 +256,10 @@ public final class LeaderRouter {
     }
 
     private static void routeOrRetry(
-            Request request, boolean isLocal, @Nullable Server leader, Runnable retry, long deadline) {
+            Request request, boolean isLocal, @Nullable Server leader, Runnable retry, Deadline deadline) {
         if (isLocal) {
             request.executeLocally();
-        } else if (System.nanoTime() - deadline > 0) {
+        } else if (deadline.isExpired()) {
             request.onLeaderTimeout();
         } else if (leader == null) {
             retry.run();

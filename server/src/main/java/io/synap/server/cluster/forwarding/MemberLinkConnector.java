@@ -50,8 +50,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
     /** The number of the latest connection attempt. Callbacks of earlier attempts are ignored. */
     private long latestAttempt;
 
-    private long lastContactNanos = System.nanoTime();
-    private long lastLinkedNanos = lastContactNanos;
+    private long lastContactNanos;
+    private long lastLinkedNanos;
     private boolean probing;
     private volatile boolean cutOff;
 
@@ -63,6 +63,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
     public MemberLinkConnector(
             DataNode node, Context context, Function<Server, Future<MemberLinkSocket.Upgraded>> dialer) {
         this.node = node;
+        this.lastContactNanos = node.scheduler().nanoTime();
+        this.lastLinkedNanos = lastContactNanos;
         this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
         this.context = context;
         this.dialer = dialer;
@@ -132,7 +134,7 @@ public final class MemberLinkConnector implements MemberLinks.Client {
 
     /** Checks the leader contact, and reconnects if the leader has changed or the link was lost. */
     private void reconcileLink() {
-        checkContact(System.nanoTime());
+        checkContact(node.scheduler().nanoTime());
         Server leader = leaderTracker.leader();
         Server desiredTarget =
                 leader == null || leader.name().equals(leaderTracker.self()) || !isEnabled() ? null : leader;
@@ -163,7 +165,7 @@ public final class MemberLinkConnector implements MemberLinks.Client {
         link = openedLink;
         // The leader sends its first heartbeat only when it accepts writes.
         openedLink.firstHeartbeat().onSuccess(_ -> {
-            lastContactNanos = System.nanoTime();
+            lastContactNanos = node.scheduler().nanoTime();
             cutOff = false;
             openedLink.start();
             leaderTracker.markAcceptingWrites(leader.name());

@@ -3,11 +3,13 @@ package io.synap.server.cluster.forwarding;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLink;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,15 +26,14 @@ import org.jspecify.annotations.Nullable;
  * response could predate their call.
  */
 final class ReadFence implements MemberLink.Handler {
-    private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+    private static final Duration TIMEOUT = Duration.ofMillis(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
 
     private static final long POLL_NANOS_MIN = TimeUnit.MICROSECONDS.toNanos(200);
     private static final long POLL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private record WaiterBatch(CompletableFuture<Long> future, long sinceNanos) {
+    private record WaiterBatch(CompletableFuture<Long> future, Deadline deadline) {
         boolean failIfOverdue() {
-            return System.nanoTime() - sinceNanos > WAIT_NANOS_MAX
-                    && future.completeExceptionally(new SynapException(ErrorCode.NO_LEADER));
+            return deadline.isExpired() && future.completeExceptionally(new SynapException(ErrorCode.NO_LEADER));
         }
     }
 
@@ -56,7 +57,8 @@ final class ReadFence implements MemberLink.Handler {
     synchronized CompletableFuture<Long> request() {
         WaiterBatch waiters = openBatch;
         if (waiters == null) {
-            waiters = new WaiterBatch(new CompletableFuture<>(), System.nanoTime());
+            waiters =
+                    new WaiterBatch(new CompletableFuture<>(), node.scheduler().deadline(TIMEOUT));
             openBatch = waiters;
             loop.execute(this::advance);
         }

@@ -7,20 +7,22 @@ import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.SpareNodeStatus;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.rebalance.Rebalance;
 import io.synap.server.cluster.rebalance.RebalanceClient;
 import io.synap.server.cluster.sharding.ShardGroupAdmin;
 import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
 import io.synap.server.core.node.DataNode;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,12 +33,13 @@ import org.slf4j.LoggerFactory;
  * Thread-safe; its methods never block.
  */
 public final class ClusterAdmin {
-    private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterAdmin.class);
 
     private final RaftGroupClient raftClient;
+    private final ClusterScheduler scheduler;
     private final String self;
     private final ShardGroupAdmin groupAdmin;
     private final RebalanceClient rebalanceClient;
@@ -52,6 +55,7 @@ public final class ClusterAdmin {
         this.groupAdmin = new ShardGroupAdmin(clientFactory);
         this.rebalanceClient = new RebalanceClient(clientFactory);
         this.raftClient = raftClient;
+        this.scheduler = node.scheduler();
         this.self = self;
     }
 
@@ -299,13 +303,12 @@ public final class ClusterAdmin {
 
     /** Waits until a different member is the leader, and returns the cluster status. */
     private ClusterStatus awaitOtherLeader(String formerLeader) throws IOException {
-        long deadline = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
+        Deadline deadline = scheduler.deadline(ELECTION_TIMEOUT);
         ClusterStatus status = raftClient.fetchClusterStatus();
         while (status.leader().isEmpty() || status.leader().equals(formerLeader)) {
-            if (System.nanoTime() - deadline > 0) {
+            if (deadline.isExpired() || !scheduler.trySleep(POLL_INTERVAL)) {
                 throw new IOException("no other member leads");
             }
-            LockSupport.parkNanos(POLL_NANOS);
             status = raftClient.fetchClusterStatus();
         }
         return status;
@@ -320,7 +323,7 @@ public final class ClusterAdmin {
      * Like {@link #runAsync}, but fails with LEADER_LOST instead of CLUSTER_REFUSED if the leader does not respond,
      * because the change may still be applied.
      */
-    private static CompletionStage<Boolean> runMembershipChange(IoTask<Boolean> task) {
+    private CompletionStage<Boolean> runMembershipChange(IoTask<Boolean> task) {
         return runAsync(() -> {
             try {
                 return task.run();
@@ -337,17 +340,18 @@ public final class ClusterAdmin {
         });
     }
 
-    /** Runs a blocking task on a virtual thread, and maps an I/O failure to CLUSTER_REFUSED. */
-    private static <T> CompletionStage<T> runAsync(IoTask<T> task) {
+    /** Runs a blocking task in the background, and maps an I/O failure to CLUSTER_REFUSED. */
+    private <T> CompletionStage<T> runAsync(IoTask<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        Thread.ofVirtual().name("synap-cluster-admin").start(() -> {
-            try {
-                result.complete(task.run());
-            } catch (IOException e) {
-                result.completeExceptionally(
-                        new SynapException(ErrorCode.CLUSTER_REFUSED, String.valueOf(e.getMessage())));
-            } catch (RuntimeException e) {
-                result.completeExceptionally(e);
+        var _ = scheduler.submit("synap-cluster-admin", task::run).whenComplete((value, failure) -> {
+            switch (failure) {
+                case null -> result.complete(value);
+                case IOException e ->
+                    result.completeExceptionally(
+                            new SynapException(ErrorCode.CLUSTER_REFUSED, String.valueOf(e.getMessage())));
+                case RejectedExecutionException _ ->
+                    result.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
+                default -> result.completeExceptionally(failure);
             }
         });
         return result;

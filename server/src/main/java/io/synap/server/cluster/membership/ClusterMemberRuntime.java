@@ -17,6 +17,11 @@ import io.synap.replication.raft.RaftNode;
 import io.synap.replication.raft.RoleListener;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationStorage;
+import io.synap.replication.scheduler.Backoff;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
+import io.synap.replication.scheduler.SerialExecutor;
+import io.synap.replication.scheduler.Task;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.cluster.membership.LeadershipTransfer.Reason;
 import io.synap.server.cluster.membership.LeadershipTransfer.Request;
@@ -30,6 +35,7 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -38,8 +44,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
@@ -94,22 +98,21 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             Runnable restart) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMemberRuntime.class);
-    private static final long RETRY_MILLIS = 100;
-    private static final int BACKOFF_FACTOR_MAX = 20;
-    private static final long LEADER_CHECK_MILLIS = 500;
+    private static final Backoff LEADER_ADDRESS_BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
+    private static final Duration LEADER_CHECK_INTERVAL = Duration.ofMillis(500);
 
     private static final long SHUTDOWN_TRANSFER_TIMEOUT_MILLIS = 5_000;
-    private static final long SUCCESSOR_TIMEOUT_MILLIS = 2_000;
-    private static final long MEMORY_TRANSFER_PAUSE_SECONDS = 3;
+    private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration MEMORY_TRANSFER_PAUSE = Duration.ofSeconds(3);
 
     private final Dependencies dependencies;
     private final DataNode node;
+    private final ClusterScheduler scheduler;
     private final ReplicatedLog log;
     private final DiskHistoryFileStore historyFiles;
     private final LeaderTracker leaderTracker;
-    /** A single thread, so that role changes are applied in order. */
-    private final ExecutorService roleChangeExecutor = Executors.newSingleThreadExecutor(
-            Thread.ofVirtual().name("synap-membership").factory());
+    /** Applies role changes in order, and drops them once the server is stopping. */
+    private final SerialExecutor roleChangeExecutor;
 
     private final DivergenceDetector divergenceDetector;
     private final MemberCapabilitiesCache capabilitiesCache;
@@ -120,18 +123,20 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
     // Decides when a slow or full disk justifies another leadership transfer attempt. Confined to the thread that
     // checks the leader.
-    private final DiskHandoverPolicy diskPolicy = new DiskHandoverPolicy(System::nanoTime);
+    private final DiskHandoverPolicy diskPolicy;
 
     /** The last attempt to transfer leadership because of the disk. Confined to the same thread. */
     private CompletableFuture<Void> diskTransfer = CompletableFuture.completedFuture(null);
 
-    /**
-     * The last attempt to transfer leadership for lack of memory, with the pause after it. Confined to the same thread.
-     */
+    /** The last attempt to transfer leadership for lack of memory. Confined to the same thread. */
     private CompletableFuture<Void> memoryTransfer = CompletableFuture.completedFuture(null);
 
+    /** The end of the pause after such an attempt has failed. */
+    private volatile Deadline memoryTransferPause;
+
     private volatile @Nullable RaftNode raftNode;
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private volatile @Nullable Task leaderCheck;
+    private volatile boolean closed;
     /** The followers that this leader has logged as unreachable. */
     private final Set<String> unreachableMembers = ConcurrentHashMap.newKeySet();
     /**
@@ -143,6 +148,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     public ClusterMemberRuntime(Dependencies dependencies) {
         this.dependencies = dependencies;
         this.node = dependencies.node();
+        this.scheduler = node.scheduler();
+        this.roleChangeExecutor = scheduler.serialExecutor("synap-membership");
+        this.diskPolicy = new DiskHandoverPolicy(scheduler::nanoTime);
+        this.memoryTransferPause = scheduler.deadline(Duration.ZERO);
         this.log = dependencies.log();
         this.historyFiles = storage().historyFiles();
         this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
@@ -151,7 +160,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 node,
                 log,
                 leaderTracker,
-                member -> submitRoleChange(() -> restartIntoFullSync(member, /* diverged= */ true)));
+                member -> roleChangeExecutor.execute(() -> restartIntoFullSync(member, /* diverged= */ true)));
         this.capabilitiesCache = new MemberCapabilitiesCache(
                 dependencies.raftClient(), leaderTracker.self(), dependencies.capabilities());
         this.statusPoller = new MemberStatusPoller(dependencies.raftClient(), node, capabilitiesCache);
@@ -171,7 +180,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             statusPoller.markBootstrapping();
         }
         shardGroupRpcServer.start();
-        log.onStepDown(reason -> submitRoleChange(() -> stepDownAndRestart(reason)));
+        log.onStepDown(reason -> roleChangeExecutor.execute(() -> stepDownAndRestart(reason)));
         raftNode = RaftNode.start(
                 dependencies.raftClient(),
                 dependencies.config().node(),
@@ -191,11 +200,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 : node.time().now() - log.lastAppliedTime());
         shardGroupRpcServer.startPolling();
         divergenceDetector.start();
-        Thread.ofVirtual()
-                .name("synap-certificate-check")
-                .start(() -> dependencies.raftClient().warnIfOwnCertificateRefused(ownMember));
+        scheduler.start(
+                "synap-certificate-check", () -> dependencies.raftClient().warnIfOwnCertificateRefused(ownMember));
         statusPoller.start();
-        Thread.ofVirtual().name("synap-leader-check").start(this::monitorLeader);
+        leaderCheck = scheduler.repeat("synap-leader-check", LEADER_CHECK_INTERVAL, this::checkLeader);
         started.countDown();
     }
 
@@ -205,7 +213,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      * down.
      */
     private void replayWithBackpressure(WalRecordBuilder record) throws IOException {
-        historyFiles.awaitReplayCapacity(() -> closing.getCount() == 0);
+        historyFiles.awaitReplayCapacity(() -> closed);
         node.replay(record);
     }
 
@@ -213,20 +221,13 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      * Periodically checks the leader's health. Ratis reports each elected leader, but not that the current leader has
      * gone silent.
      */
-    private void monitorLeader() {
-        try {
-            while (!closing.await(LEADER_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
-                ClusterStatus status = leaderTracker.leader() == null ? null : status();
-                leaderTracker.setLeaderUnreachable(
-                        status != null && status.leader().isEmpty());
-                if (status != null) {
-                    status.members().forEach(this::logIfReachableAgain);
-                    transferIfDiskIsSlowOrFull(status);
-                    transferOrResumeEviction();
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void checkLeader() {
+        ClusterStatus status = leaderTracker.leader() == null ? null : status();
+        leaderTracker.setLeaderUnreachable(status != null && status.leader().isEmpty());
+        if (status != null) {
+            status.members().forEach(this::logIfReachableAgain);
+            transferIfDiskIsSlowOrFull(status);
+            transferOrResumeEviction();
         }
     }
 
@@ -241,7 +242,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         boolean isBelowReserve = !historyFiles.hasDiskSpace() && node.history().dependsOnDiskSpace();
         Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, isBelowReserve);
         if (reason != null) {
-            diskTransfer = transferAsync(new Request(reason)).exceptionally(error -> {
+            diskTransfer = transferAsync(transfer.newRequest(reason)).exceptionally(error -> {
                 // Log a low disk reserve only at debug level: all members can be in that state for a long time, so the
                 // transfer keeps failing.
                 LOG.atLevel(reason == Reason.DISK_RESERVE ? Level.DEBUG : Level.WARN)
@@ -267,14 +268,13 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         if (!dataNeedsLargerMember()) {
             LOG.info("memory.policy applies again");
             node.budget().suspendEviction(false);
-        } else if (memoryTransfer.isDone()) {
-            memoryTransfer = transferAsync(new Request(Reason.OUT_OF_MEMORY))
-                    .exceptionallyAsync(
-                            error -> {
-                                LOG.debug("this server still leads", error);
-                                return null;
-                            },
-                            CompletableFuture.delayedExecutor(MEMORY_TRANSFER_PAUSE_SECONDS, TimeUnit.SECONDS));
+        } else if (memoryTransfer.isDone() && memoryTransferPause.isExpired()) {
+            memoryTransfer = transferAsync(transfer.newRequest(Reason.OUT_OF_MEMORY))
+                    .exceptionally(error -> {
+                        LOG.debug("this server still leads", error);
+                        memoryTransferPause = scheduler.deadline(MEMORY_TRANSFER_PAUSE);
+                        return null;
+                    });
         }
     }
 
@@ -351,19 +351,27 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     public void close() throws IOException {
         try {
             boolean wasLeader = node.role() == ReplicationRole.PRIMARY;
-            transferAsync(new Request(Reason.SHUTDOWN)).get(SHUTDOWN_TRANSFER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            transferAsync(transfer.newRequest(Reason.SHUTDOWN))
+                    .get(SHUTDOWN_TRANSFER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             // Wait until the successor is known: disconnected clients immediately ask the other members for the leader,
             // and retry only a few times.
-            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SUCCESSOR_TIMEOUT_MILLIS);
-            while (wasLeader && leaderTracker.otherLeader() == null && System.nanoTime() - deadline < 0) {
-                var _ = closing.await(LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS);
+            if (wasLeader) {
+                var _ = scheduler.pollUntil(
+                        scheduler.deadline(SUCCESSOR_TIMEOUT),
+                        Duration.ofMillis(LeaderTracker.LEADER_POLL_MILLIS),
+                        () -> leaderTracker.otherLeader() != null);
             }
         } catch (ExecutionException | TimeoutException error) {
             LOG.info("the leadership transfer at shutdown has failed: {}", error.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        closing.countDown();
+        closed = true;
+        roleChangeExecutor.task().close();
+        Task currentLeaderCheck = leaderCheck;
+        if (currentLeaderCheck != null) {
+            currentLeaderCheck.close();
+        }
         divergenceDetector.close();
         statusPoller.close();
         shardGroupRpcServer.close();
@@ -371,15 +379,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         if (currentRaftNode != null) {
             currentRaftNode.close();
         }
-        roleChangeExecutor.shutdownNow();
+        roleChangeExecutor.task().interrupt();
         log.close();
-    }
-
-    /** Queues an action on the role change thread. It is dropped if the server is stopping. */
-    private void submitRoleChange(Runnable action) {
-        if (closing.getCount() > 0) {
-            roleChangeExecutor.execute(action);
-        }
     }
 
     /**
@@ -388,7 +389,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      */
     private CompletableFuture<Void> transferAsync(Request request) {
         CompletableFuture<Void> result = new CompletableFuture<>();
-        submitRoleChange(() -> {
+        roleChangeExecutor.execute(() -> {
             try {
                 RaftNode currentRaftNode = raftNode;
                 if (currentRaftNode != null && node.role() == ReplicationRole.PRIMARY) {
@@ -414,7 +415,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         if (divergenceDetector.hasDiverged()) {
             stepDownAndRestart(new IllegalStateException("its data differs from that of the former leader"));
         } else if (node.role() == ReplicationRole.REPLICA) {
-            if (closing.await(currentRaftNode.formerLeaseRemainingNanos(term), TimeUnit.NANOSECONDS)) {
+            if (!scheduler.trySleep(Duration.ofNanos(currentRaftNode.formerLeaseRemainingNanos(term)))) {
                 return;
             }
             LOG.info(
@@ -477,26 +478,20 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      * Fetches the leader's client ports and publishes its address. Retries with backoff, because a leader that was just
      * elected may not respond yet.
      */
-    private void publishLeaderAddress(String name) {
-        try {
-            for (int attempt = 1; leaderTracker.isLeader(name); attempt++) {
-                try {
-                    MemberStatus response = statusPoller.fetchLeaderStatusAndSyncClock(name);
-                    ClientPorts ports = response.clients();
-                    String host = dependencies.raftClient().member(name).host();
-                    leaderTracker.add(new LeaderTracker.Server(name, host, ports, response.token()));
-                    node.setPrimaryAddress(
-                            ports.resp() > 0 ? host + ":" + ports.resp() : "http://" + host + ":" + ports.http());
-                    return;
-                } catch (IOException e) {
-                    LOG.debug("cannot fetch the client ports of {}", name, e);
-                    if (closing.await(RETRY_MILLIS * Math.min(attempt, BACKOFF_FACTOR_MAX), TimeUnit.MILLISECONDS)) {
-                        return;
-                    }
-                }
+    private void publishLeaderAddress(String name) throws InterruptedException {
+        for (int attempt = 1; !closed && leaderTracker.isLeader(name); attempt++) {
+            try {
+                MemberStatus response = statusPoller.fetchLeaderStatusAndSyncClock(name);
+                ClientPorts ports = response.clients();
+                String host = dependencies.raftClient().member(name).host();
+                leaderTracker.add(new LeaderTracker.Server(name, host, ports, response.token()));
+                node.setPrimaryAddress(
+                        ports.resp() > 0 ? host + ":" + ports.resp() : "http://" + host + ":" + ports.http());
+                return;
+            } catch (IOException e) {
+                LOG.debug("cannot fetch the client ports of {}", name, e);
+                scheduler.sleep(LEADER_ADDRESS_BACKOFF.delay(attempt));
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 
@@ -541,7 +536,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         public void onLeaderReady(long term) {
             leaderChanges.increment();
             leaderTracker.setLeader(leaderTracker.self());
-            submitRoleChange(() -> {
+            roleChangeExecutor.execute(() -> {
                 try {
                     becomeLeader(term);
                 } catch (InterruptedException e) {
@@ -562,7 +557,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             node.setPrimaryAddress(null);
             if (name != null) {
                 leaderChanges.increment();
-                Thread.ofVirtual().name("synap-leader-address").start(() -> publishLeaderAddress(name));
+                scheduler.start("synap-leader-address", () -> publishLeaderAddress(name));
             }
         }
 
@@ -573,7 +568,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
         @Override
         public CompletableFuture<Void> transferLeadership(long clientId, String successor) {
-            return transferAsync(new Request(Reason.DRAIN, successor, clientId));
+            return transferAsync(transfer.newRequest(Reason.DRAIN, successor, clientId));
         }
 
         @Override
@@ -585,7 +580,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
         @Override
         public void onFullSyncNeeded(String member) {
-            submitRoleChange(() -> restartIntoFullSync(member, /* diverged= */ false));
+            roleChangeExecutor.execute(() -> restartIntoFullSync(member, /* diverged= */ false));
         }
 
         @Override

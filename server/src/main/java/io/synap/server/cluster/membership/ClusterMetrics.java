@@ -70,6 +70,10 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
         collectLeaderKnown(families, status != null && !status.leader().isEmpty());
         collectGroups(families);
         membership.shardGroupRpcServer().metrics().collect(families);
+        families.counter(
+                "cluster_task_failures_total",
+                "Runs of background cluster tasks that have failed with an unexpected exception.",
+                points -> points.add(node.scheduler().failedTasks()));
         if (status == null) {
             return;
         }

@@ -2,15 +2,17 @@ package io.synap.server.cluster.membership;
 
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.core.time.NodeClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletionService;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,10 +30,6 @@ final class ClusterTimeResolver {
 
     /** A time, and when it was received. */
     private record TimeSample(ClusterTime time, long receivedNanos) {
-        TimeSample(ClusterTime time) {
-            this(time, System.nanoTime());
-        }
-
         ClusterTime extrapolateTo(long laterNanos) {
             long millis = time.stateMillis() + TimeUnit.NANOSECONDS.toMillis(laterNanos - receivedNanos);
             return new ClusterTime(millis, time.wallAheadMillis(), time.shownAheadMillis());
@@ -51,17 +49,22 @@ final class ClusterTimeResolver {
      *
      * @throws IOException if no quorum responds
      */
-    static void resolve(NodeClock clock, List<ClusterMember> others, TimeRpc rpc) throws IOException {
+    static void resolve(ClusterScheduler scheduler, NodeClock clock, List<ClusterMember> others, TimeRpc rpc)
+            throws IOException {
         if (clock.clusterTime().estimated()) {
-            clock.followLeader(
-                    choose(new TimeSample(clock.clusterTime()), others, rpc).extrapolateTo(System.nanoTime()), 0);
+            TimeSample ownSample = new TimeSample(clock.clusterTime(), scheduler.nanoTime());
+            clock.followLeader(choose(scheduler, ownSample, others, rpc).extrapolateTo(scheduler.nanoTime()), 0);
         }
     }
 
-    private static TimeSample choose(TimeSample ownSample, List<ClusterMember> others, TimeRpc rpc) throws IOException {
-        CompletionService<TimeSample> responses = new ExecutorCompletionService<>(Thread::startVirtualThread);
+    private static TimeSample choose(
+            ClusterScheduler scheduler, TimeSample ownSample, List<ClusterMember> others, TimeRpc rpc)
+            throws IOException {
+        BlockingQueue<Future<TimeSample>> responses = new LinkedBlockingQueue<>();
         for (ClusterMember member : others) {
-            var _ = responses.submit(() -> new TimeSample(rpc.call(member)));
+            CompletableFuture<TimeSample> response = scheduler.submit(
+                    "synap-cluster-time", () -> new TimeSample(rpc.call(member), scheduler.nanoTime()));
+            var _ = response.whenComplete((_, _) -> responses.add(response));
         }
         List<TimeSample> estimates = new ArrayList<>(List.of(ownSample));
         for (int i = 0; i < others.size(); i++) {

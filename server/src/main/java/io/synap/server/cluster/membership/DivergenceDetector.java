@@ -3,21 +3,20 @@ package io.synap.server.cluster.membership;
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardDigestRange;
-import io.synap.protocol.thread.Threads;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.ShardDigest;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.scheduler.Task;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,7 +37,7 @@ final class DivergenceDetector implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DivergenceDetector.class);
 
     /** Each step digests one shard, so that all shards are covered once a minute. */
-    private static final long STEP_MILLIS = TimeUnit.MINUTES.toMillis(1) / HashSlots.SHARDS;
+    private static final Duration STEP_INTERVAL = Duration.ofMinutes(1).dividedBy(HashSlots.SHARDS);
 
     private static final int STEPS_PER_REPORT = 5;
     private static final int CHECKS_REMEMBERED = 1_024;
@@ -49,8 +48,11 @@ final class DivergenceDetector implements AutoCloseable {
     private final LeaderTracker leaderTracker;
     private final Consumer<String> fullSync;
     private final Map<String, Long> reportCounts = new ConcurrentHashMap<>();
-    private final CountDownLatch closing = new CountDownLatch(1);
-    private final Thread thread = Thread.ofVirtual().name("synap-comparison").unstarted(this::run);
+    private volatile @Nullable Task task;
+
+    /** Confined to the periodic task. */
+    private long nextStep;
+
     /** The most recent checks in which this member matched the leader. Guarded by itself. */
     private final ArrayDeque<DigestCheck> matchedChecks = new ArrayDeque<>();
     /** The most recent check that failed; null unless this member has diverged. */
@@ -80,7 +82,7 @@ final class DivergenceDetector implements AutoCloseable {
     }
 
     void start() {
-        thread.start();
+        task = node.scheduler().repeat("synap-comparison", STEP_INTERVAL, this::runStep);
     }
 
     /** Whether the data of this member differs from the leader's. */
@@ -111,22 +113,13 @@ final class DivergenceDetector implements AutoCloseable {
         }
     }
 
-    private void run() {
-        try {
-            for (long step = 0; !closing.await(STEP_MILLIS, TimeUnit.MILLISECONDS); step++) {
-                DigestCheck failedCheck = mismatch;
-                try {
-                    if (node.role() == ReplicationRole.PRIMARY) {
-                        appendDigest((int) (step % HashSlots.SHARDS), step / HashSlots.SHARDS);
-                    } else if (failedCheck != null && step % STEPS_PER_REPORT == 0) {
-                        resolveDivergence(failedCheck);
-                    }
-                } catch (RuntimeException e) {
-                    LOG.error("the data of the members cannot be compared now", e);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void runStep() {
+        long step = nextStep++;
+        DigestCheck failedCheck = mismatch;
+        if (node.role() == ReplicationRole.PRIMARY) {
+            appendDigest((int) (step % HashSlots.SHARDS), step / HashSlots.SHARDS);
+        } else if (failedCheck != null && step % STEPS_PER_REPORT == 0) {
+            resolveDivergence(failedCheck);
         }
     }
 
@@ -232,8 +225,10 @@ final class DivergenceDetector implements AutoCloseable {
     /** Stops the detector's thread and waits for it, so that it reads no shard afterwards. */
     @Override
     public void close() {
-        closing.countDown();
-        thread.interrupt();
-        Threads.join(thread);
+        Task currentTask = task;
+        if (currentTask != null) {
+            currentTask.interrupt();
+            currentTask.join();
+        }
     }
 }

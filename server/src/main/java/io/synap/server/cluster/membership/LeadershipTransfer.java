@@ -6,21 +6,22 @@ import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberDiskLatencies;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftNode;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.MemberSessionClient;
 import io.synap.server.core.topology.SessionHeartbeat;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,44 +81,43 @@ final class LeadershipTransfer {
      *
      * @param successor the required successor, or empty for any up-to-date voter
      * @param clientId the client whose connection stays open for the response; 0 for none
-     * @param deadlineNanos the latest time at which the transfer may start; after it, the caller may have timed out
+     * @param deadline the latest time at which the transfer may start; after it, the caller may have timed out
      */
-    record Request(Reason reason, String successor, long clientId, long deadlineNanos) {
-        Request(Reason reason, String successor, long clientId) {
-            this(reason, successor, clientId, System.nanoTime() + START_TIMEOUT_NANOS);
-        }
-
-        Request(Reason reason) {
-            this(reason, "", 0);
-        }
-
-        boolean isExpired() {
-            return System.nanoTime() - deadlineNanos > 0;
-        }
-    }
+    record Request(Reason reason, String successor, long clientId, Deadline deadline) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
-    private static final long START_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
     private static final long COMMIT_TIMEOUT_MILLIS = 1_000;
 
     /** Long enough for a few slow flushes, but shorter than the time that clients wait for a leader. */
     private static final long SLOW_COMMIT_TIMEOUT_MILLIS = 6_000;
 
-    private static final long STEP_DOWN_ACK_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final Duration STEP_DOWN_ACK_TIMEOUT = Duration.ofMillis(500);
 
     /** A voter with at most this lag counts as up to date: it lacks only the entries in flight. */
     private static final long UP_TO_DATE_LAG_MAX = 16;
 
     private final DataNode node;
+    private final ClusterScheduler scheduler;
     private final ReplicatedLog log;
     private final MemberCapabilitiesCache capabilitiesCache;
     private final Map<Reason, Long> completedCounts = new ConcurrentHashMap<>();
 
     LeadershipTransfer(DataNode node, ReplicatedLog log, MemberCapabilitiesCache capabilitiesCache) {
         this.node = node;
+        this.scheduler = node.scheduler();
         this.log = log;
         this.capabilitiesCache = capabilitiesCache;
+    }
+
+    /** Creates a request whose start timeout begins now. Thread-safe. */
+    Request newRequest(Reason reason, String successor, long clientId) {
+        return new Request(reason, successor, clientId, scheduler.deadline(START_TIMEOUT));
+    }
+
+    Request newRequest(Reason reason) {
+        return newRequest(reason, "", 0);
     }
 
     /** Returns the number of transfers for this reason that completed without a reload. Thread-safe. */
@@ -140,7 +140,7 @@ final class LeadershipTransfer {
         MemberSessionClient sessions =
                 Objects.requireNonNull(node.leaderTracker()).sessionClient();
         sessions.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
-        long startNanos = System.nanoTime();
+        long startNanos = scheduler.nanoTime();
         LOG.atLevel(request.reason() == Reason.DRAIN || request.reason() == Reason.SHUTDOWN ? Level.INFO : Level.WARN)
                 .log(
                         "{} transfers the leadership of term {} to {}, because {}; its flush latency is {} ms",
@@ -149,7 +149,7 @@ final class LeadershipTransfer {
                         String.join(" or ", successors),
                         request.reason().description(),
                         diskLatencies.ownMillis());
-        awaitStepDownAcks(startNanos + STEP_DOWN_ACK_TIMEOUT_NANOS);
+        awaitStepDownAcks();
         // The commit takes at least two flushes: the running one and the next. If they would exceed even the long
         // timeout, give up early.
         boolean useShortTimeout =
@@ -183,7 +183,7 @@ final class LeadershipTransfer {
                 node.changeRole(ReplicationRole.REPLICA);
                 LOG.info(
                         "this server has given up the leadership, and did not write for {} ms",
-                        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+                        scheduler.millisSince(startNanos));
                 return;
             }
             log.becomeLeader(status.term(), raftNode);
@@ -199,13 +199,12 @@ final class LeadershipTransfer {
      * Waits until the linked members have acknowledged the step-down. A member that first learned of the successor
      * would consider this leader failed, and abort its in-flight requests.
      */
-    private void awaitStepDownAcks(long deadlineNanos) {
+    private void awaitStepDownAcks() {
         // This counts the members whose link to this leader is still open. They acknowledge by closing it.
         AtomicInteger linkedMembers =
                 Objects.requireNonNull(node.leaderTracker()).links().dependents();
-        while (linkedMembers.get() > 0 && System.nanoTime() - deadlineNanos < 0) {
-            LockSupport.parkNanos(POLL_NANOS);
-        }
+        var _ = scheduler.pollUntil(
+                scheduler.deadline(STEP_DOWN_ACK_TIMEOUT), POLL_INTERVAL, () -> linkedMembers.get() <= 0);
     }
 
     /**
@@ -213,12 +212,11 @@ final class LeadershipTransfer {
      * expires.
      */
     private void stopWrites(Request request) throws IOException {
-        if (request.isExpired()) {
+        if (request.deadline().isExpired()) {
             throw new IOException("the leader is busy, and has not started the leadership transfer; retry later");
         }
         while (node.longScriptLocks().isAnyHeld() || !node.tryChangeRole(ReplicationRole.LOADING)) {
-            LockSupport.parkNanos(POLL_NANOS);
-            if (request.isExpired() || Thread.currentThread().isInterrupted()) {
+            if (!scheduler.trySleep(POLL_INTERVAL) || request.deadline().isExpired()) {
                 throw new IOException("a script is running on the leader, which keeps its leadership; retry after the"
                         + " script, or stop it with SCRIPT KILL");
             }

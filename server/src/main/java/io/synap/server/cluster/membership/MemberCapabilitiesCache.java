@@ -4,12 +4,12 @@ import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.scheduler.Task;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,17 +56,17 @@ final class MemberCapabilitiesCache {
 
     static Map<String, MemberStatus> fetchStatuses(RaftGroupClient raftClient, List<String> names) {
         Map<String, MemberStatus> responses = new ConcurrentHashMap<>();
-        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (String name : names) {
-                executor.execute(() -> {
-                    try {
-                        responses.put(name, raftClient.fetchMemberStatus(name));
-                    } catch (IOException e) {
-                        LOG.debug("{} does not answer", name, e);
-                    }
-                });
-            }
+        List<Task> requests = new ArrayList<>();
+        for (String name : names) {
+            requests.add(raftClient.scheduler().start("synap-member-status", () -> {
+                try {
+                    responses.put(name, raftClient.fetchMemberStatus(name));
+                } catch (IOException e) {
+                    LOG.debug("{} does not answer", name, e);
+                }
+            }));
         }
+        requests.forEach(Task::join);
         return responses;
     }
 

@@ -13,6 +13,8 @@ import io.synap.replication.raft.RaftNode;
 import io.synap.replication.raft.VoterPromotion;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationStorage;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ClusterConfig;
@@ -20,9 +22,8 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class MemberFullSync implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberFullSync.class);
     private static final long POLL_MILLIS = 200;
-    private static final long SOURCE_CHECK_MILLIS = 5_000;
+    private static final Duration SOURCE_CHECK_INTERVAL = Duration.ofSeconds(5);
     private static final int FAILED_CHECKS_MAX = 3;
     private static final int FAILED_CHECKS_BEFORE_WARNING = 15;
     private static final int FAST_POLLS_MAX = 100;
@@ -48,12 +49,13 @@ public final class MemberFullSync implements AutoCloseable {
     private final RaftGroupClient raftClient;
     private final String self;
     private final DataNode node;
+    private final ClusterScheduler scheduler;
     private final ReplicationPersistence persistence;
     private final VoterPromotion promotion;
     private final SpareLeaderTracker leaderTracker;
     private final ReplicationService replication;
     private final Runnable restart;
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private volatile boolean closed;
     /**
      * The number of consecutive checks that did not reach the source. Confined to the sync thread, like the following
      * fields.
@@ -95,6 +97,7 @@ public final class MemberFullSync implements AutoCloseable {
         this.raftClient = raftClient;
         this.self = config.node();
         this.node = node;
+        this.scheduler = node.scheduler();
         this.persistence = persistence;
         this.promotion = newPromotionPolicy(config, storage());
         this.leaderTracker = new SpareLeaderTracker(raftClient, node, capabilities, ports);
@@ -108,7 +111,7 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     public void start() {
-        Thread.ofVirtual().name("synap-member-copy").start(this::run);
+        scheduler.start("synap-member-copy", this::run);
     }
 
     private void run() {
@@ -116,17 +119,16 @@ public final class MemberFullSync implements AutoCloseable {
         String clusterId = raftClient.clusterIdText();
         // The first source check is due at once, because it fetches the authentication token that the source may
         // require.
-        long lastCheckNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS);
+        Deadline nextSourceCheck = scheduler.deadline(Duration.ZERO);
         try (leaderTracker) {
             leaderTracker.start();
             while (sleepUntilNextPoll()) {
                 isDataAccepted |= isStreamingFromMember();
                 SpareLeaderTracker.LeaderView leaderView =
                         leaderTracker.poll(storage().sequences(), isDataAccepted);
-                if (isReplicationStalled(leaderView)
-                        || System.nanoTime() - lastCheckNanos > TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS)) {
+                if (isReplicationStalled(leaderView) || nextSourceCheck.isExpired()) {
                     switchSourceIfLost(leaderView);
-                    lastCheckNanos = System.nanoTime();
+                    nextSourceCheck = scheduler.deadline(SOURCE_CHECK_INTERVAL);
                 }
                 if (!clusterId.equals(raftClient.clusterIdText())) {
                     // The cluster was recovered from quorum loss and has started another Raft log, so the target's
@@ -159,10 +161,8 @@ public final class MemberFullSync implements AutoCloseable {
                     catchUpTarget = null;
                 }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
-            if (closing.getCount() > 0) {
+            if (!closed) {
                 var _ = node.failStop(e);
             } else {
                 LOG.debug("the full sync has ended while the server stops", e);
@@ -175,9 +175,9 @@ public final class MemberFullSync implements AutoCloseable {
      * for a while. The next leader holds back published messages only briefly, and this server must register its
      * subscribers within that time.
      */
-    private boolean sleepUntilNextPoll() throws InterruptedException {
+    private boolean sleepUntilNextPoll() {
         for (long waitedMillis = 0; waitedMillis < POLL_MILLIS; waitedMillis += LeaderTracker.LEADER_POLL_MILLIS) {
-            if (closing.await(LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (!scheduler.trySleep(Duration.ofMillis(LeaderTracker.LEADER_POLL_MILLIS)) || closed) {
                 return false;
             }
             if (Objects.requireNonNull(node.leaderTracker()).links().toLeader() != null) {
@@ -368,7 +368,7 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     private synchronized void restartAsVoter(AppliedIndex appliedIndex, ClusterStatus status) throws IOException {
-        if (closing.getCount() == 0) {
+        if (closed) {
             return;
         }
         // Sync first: the stored applied index must cover only data that is on disk.
@@ -393,7 +393,7 @@ public final class MemberFullSync implements AutoCloseable {
      * may already own the data folder.
      */
     private synchronized void storeAndRestart(ReplicaOfState replicaState) throws IOException {
-        if (closing.getCount() > 0) {
+        if (!closed) {
             persistence.storeReplicaOfState(replicaState);
             restart.run();
         }
@@ -401,6 +401,6 @@ public final class MemberFullSync implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        closing.countDown();
+        closed = true;
     }
 }

@@ -7,18 +7,22 @@ import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.SpareNodeStatus;
+import io.synap.replication.scheduler.Backoff;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
+import io.synap.replication.scheduler.Task;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,32 +35,36 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberStatusPoller implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStatusPoller.class);
-    /** The normal polling interval. The clocks of two machines drift apart by less than a millisecond in this time. */
-    private static final long INTERVAL_SECONDS = 10;
+    /** While all members are reachable, they are polled once in this many liveness rounds, which is every ten seconds. */
+    private static final int LIVENESS_ROUNDS_PER_POLL = 5;
 
     /** The polling interval while a member is unreachable. */
-    private static final long FAST_INTERVAL_SECONDS = 2;
+    private static final Duration LIVENESS_INTERVAL = Duration.ofSeconds(2);
 
     /**
      * The interval between attempts to raise the feature level. It is short, because some commands are refused until
      * then.
      */
-    private static final long ROUND_MILLIS = 250;
+    private static final Duration ROUND_INTERVAL = Duration.ofMillis(250);
 
-    /** A follower syncs its clock and compares limits once in this many rounds, which is every ten seconds. */
+    /**
+     * A follower syncs its clock and compares limits once in this many rounds, which is every ten seconds. The clocks of
+     * two machines drift apart by less than a millisecond in this time.
+     */
     private static final int ROUNDS_PER_COMPARISON = 40;
 
     /** Spares report only to the leader, and find a newly elected leader within this time. */
     private static final long SPARE_DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long MEMBER_START_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final Duration MEMBER_START_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
     private final RaftGroupClient raftClient;
     private final DataNode node;
+    private final ClusterScheduler scheduler;
     private final MemberCapabilitiesCache capabilitiesCache;
     private final LeaderTracker leaderTracker;
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final List<Task> tasks = new CopyOnWriteArrayList<>();
     /** The limit differences that were last logged. */
     private volatile List<String> loggedDifferences = List.of();
     /** The feature level with which this member has bootstrapped the cluster; 0 if the cluster existed at its start. */
@@ -64,9 +72,14 @@ final class MemberStatusPoller implements AutoCloseable {
 
     private volatile long electedNanos;
 
+    // Each counter is confined to the task that increments it.
+    private int round;
+    private long livenessRound;
+
     MemberStatusPoller(RaftGroupClient raftClient, DataNode node, MemberCapabilitiesCache capabilitiesCache) {
         this.raftClient = raftClient;
         this.node = node;
+        this.scheduler = node.scheduler();
         this.capabilitiesCache = capabilitiesCache;
         this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
     }
@@ -89,12 +102,12 @@ final class MemberStatusPoller implements AutoCloseable {
      */
     private boolean knowsAllSpares() {
         return node.role() == ReplicationRole.PRIMARY
-                && (isBootstrapping() || System.nanoTime() - electedNanos > SPARE_DISCOVERY_NANOS);
+                && (isBootstrapping() || scheduler.nanoTime() - electedNanos > SPARE_DISCOVERY_NANOS);
     }
 
     void start() {
-        Thread.ofVirtual().name("synap-other-members").start(this::pollFeatureLevelAndLeader);
-        Thread.ofVirtual().name("synap-running-members").start(this::pollLiveMembers);
+        tasks.add(scheduler.repeat("synap-other-members", ROUND_INTERVAL, this::pollFeatureLevelAndLeader));
+        tasks.add(scheduler.repeat("synap-running-members", LIVENESS_INTERVAL, this::pollLiveMembers));
     }
 
     /**
@@ -102,22 +115,13 @@ final class MemberStatusPoller implements AutoCloseable {
      * them when the leader fails.
      */
     private void pollLiveMembers() {
-        try {
-            for (long seconds = 0;
-                    !closing.await(FAST_INTERVAL_SECONDS, TimeUnit.SECONDS);
-                    seconds += FAST_INTERVAL_SECONDS) {
-                List<ClusterMember> others = raftClient.otherMembers(leaderTracker.self());
-                // Poll at the fast interval while a member is missing, or while this leader stores stream history on
-                // disk and must know the members' free space.
-                if (seconds % INTERVAL_SECONDS == 0
-                        || leaderTracker.servers().size() <= others.size()
-                        || (node.role() == ReplicationRole.PRIMARY
-                                && node.history().isUsed())) {
-                    leaderTracker.setReachableMembers(fetchLiveMembersAndRecordDiskSpace(others));
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        List<ClusterMember> others = raftClient.otherMembers(leaderTracker.self());
+        // Poll at the fast interval while a member is missing, or while this leader stores stream history on
+        // disk and must know the members' free space.
+        if (livenessRound++ % LIVENESS_ROUNDS_PER_POLL == 0
+                || leaderTracker.servers().size() <= others.size()
+                || (node.role() == ReplicationRole.PRIMARY && node.history().isUsed())) {
+            leaderTracker.setReachableMembers(fetchLiveMembersAndRecordDiskSpace(others));
         }
     }
 
@@ -144,36 +148,26 @@ final class MemberStatusPoller implements AutoCloseable {
     }
 
     private void pollFeatureLevelAndLeader() {
+        round = (round + 1) % ROUNDS_PER_COMPARISON;
+        LeaderTracker.Server leader = leaderTracker.leader();
         try {
-            for (int round = 1;
-                    !closing.await(ROUND_MILLIS, TimeUnit.MILLISECONDS);
-                    round = (round + 1) % ROUNDS_PER_COMPARISON) {
-                LeaderTracker.Server leader = leaderTracker.leader();
-                try {
-                    if (leaderTracker.isLeader(leaderTracker.self())) {
-                        if (knowsAllSpares()) {
-                            raiseFeatureLevel(fetchCommonFeatureLevel());
-                        }
-                    } else if (leader != null && round == 0) {
-                        warnIfLimitsDiffer(
-                                fetchLeaderStatusAndSyncClock(leader.name()).capabilities(), leader.name());
-                    }
-                } catch (IOException | SynapException e) {
-                    LOG.debug("a member does not answer", e);
-                } catch (RuntimeException e) {
-                    LOG.error("cannot poll the other members", e);
+            if (leaderTracker.isLeader(leaderTracker.self())) {
+                if (knowsAllSpares()) {
+                    raiseFeatureLevel(fetchCommonFeatureLevel());
                 }
+            } else if (leader != null && round == 0) {
+                warnIfLimitsDiffer(fetchLeaderStatusAndSyncClock(leader.name()).capabilities(), leader.name());
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        } catch (IOException | SynapException e) {
+            LOG.debug("a member does not answer", e);
         }
     }
 
     /** Fetches the leader's status, and adopts its time. */
     MemberStatus fetchLeaderStatusAndSyncClock(String leader) throws IOException {
-        long startNanos = System.nanoTime();
+        long startNanos = scheduler.nanoTime();
         MemberStatus response = capabilitiesCache.fetchStatus(leader);
-        long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
+        long roundTripMillis = scheduler.millisSince(startNanos) + 1;
         if (response.time().estimated()) {
             throw new IOException(leader + " does not know the time of the cluster yet");
         }
@@ -198,8 +192,9 @@ final class MemberStatusPoller implements AutoCloseable {
      * @throws IOException if this member only has an estimate of the cluster time, and no quorum responds
      */
     synchronized void becomeClusterTimeSource() throws IOException {
-        electedNanos = System.nanoTime();
-        ClusterTimeResolver.resolve(node.time(), raftClient.otherMembers(leaderTracker.self()), this::fetchTime);
+        electedNanos = scheduler.nanoTime();
+        ClusterTimeResolver.resolve(
+                scheduler, node.time(), raftClient.otherMembers(leaderTracker.self()), this::fetchTime);
         node.time().becomeLeader(node.engine().time());
     }
 
@@ -208,17 +203,10 @@ final class MemberStatusPoller implements AutoCloseable {
      * RPC.
      */
     private ClusterTime fetchTime(ClusterMember other) throws IOException {
-        long deadline = System.nanoTime() + MEMBER_START_TIMEOUT_NANOS;
-        while (true) {
-            try {
-                return raftClient.fetchMemberStatus(other.name()).time();
-            } catch (IOException e) {
-                if (System.nanoTime() - deadline > 0 || closing.getCount() == 0) {
-                    throw e;
-                }
-                LockSupport.parkNanos(RETRY_NANOS);
-            }
-        }
+        return scheduler.retry(
+                scheduler.deadline(MEMBER_START_TIMEOUT),
+                Backoff.fixed(RETRY_DELAY),
+                () -> raftClient.fetchMemberStatus(other.name()).time());
     }
 
     /**
@@ -245,13 +233,13 @@ final class MemberStatusPoller implements AutoCloseable {
      * fresh cluster supports all commands at once.
      */
     int resolveFeatureLevelAtElection() {
-        long deadline = System.nanoTime() + MEMBER_START_TIMEOUT_NANOS;
-        while (isBootstrapping() && System.nanoTime() - deadline < 0 && closing.getCount() > 0) {
+        Deadline deadline = scheduler.deadline(MEMBER_START_TIMEOUT);
+        while (isBootstrapping() && !deadline.isExpired() && !scheduler.isStopping()) {
             try {
                 return fetchCommonFeatureLevel();
             } catch (IOException e) {
                 LOG.debug("cannot fetch the feature level of a member", e);
-                LockSupport.parkNanos(RETRY_NANOS);
+                var _ = scheduler.trySleep(RETRY_DELAY);
             }
         }
         return node.featureLevel().get();
@@ -282,6 +270,6 @@ final class MemberStatusPoller implements AutoCloseable {
 
     @Override
     public void close() {
-        closing.countDown();
+        tasks.forEach(Task::close);
     }
 }

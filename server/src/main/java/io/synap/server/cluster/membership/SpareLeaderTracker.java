@@ -10,10 +10,13 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.SpareNodeStatus;
 import io.synap.replication.raft.SpareToLeaderConnection;
 import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -52,9 +55,10 @@ final class SpareLeaderTracker implements Closeable {
      * How long another spare may use this spare's name. The leader lists a stopped spare for a few seconds, so a spare
      * that restarts at another address briefly conflicts with its own former entry.
      */
-    private static final long NAME_CONFLICT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final Duration NAME_CONFLICT_TIMEOUT = Duration.ofSeconds(5);
 
     private final RaftGroupClient raftClient;
+    private final ClusterScheduler scheduler;
     private final ClusterMember self;
     private final Supplier<MemberCapabilities> capabilities;
     private final LeaderTracker leaderTracker;
@@ -64,10 +68,10 @@ final class SpareLeaderTracker implements Closeable {
     private @Nullable CatchUpTarget catchUpTarget;
     /** The last entry that the data of this server is known to contain; -1 for none. */
     private long reachedIndex = -1;
-    /** The last time at which no name conflict was seen. */
-    private long nameUniqueNanos = System.nanoTime();
+    /** Renewed whenever no name conflict is seen. */
+    private Deadline nameConflictDeadline;
     /** The last time at which the local data was up to date. Read by any thread. */
-    private volatile long freshNanos = System.nanoTime() - STALENESS_NANOS_MAX;
+    private volatile long freshNanos;
 
     /**
      * Creates the tracker, without starting it.
@@ -77,6 +81,9 @@ final class SpareLeaderTracker implements Closeable {
     SpareLeaderTracker(
             RaftGroupClient raftClient, DataNode node, Supplier<MemberCapabilities> capabilities, ClientPorts ports) {
         this.raftClient = raftClient;
+        this.scheduler = node.scheduler();
+        this.nameConflictDeadline = scheduler.deadline(NAME_CONFLICT_TIMEOUT);
+        this.freshNanos = scheduler.nanoTime() - STALENESS_NANOS_MAX;
         this.capabilities = capabilities;
         this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
         this.self = raftClient.member(leaderTracker.self());
@@ -86,7 +93,7 @@ final class SpareLeaderTracker implements Closeable {
     }
 
     void start() {
-        leaderTracker.setStalenessSource(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - freshNanos));
+        leaderTracker.setStalenessSource(() -> scheduler.millisSince(freshNanos));
         poller.start();
     }
 
@@ -151,7 +158,7 @@ final class SpareLeaderTracker implements Closeable {
      */
     private LeaderView fetchView(SpareToLeaderConnection leaderConnection) throws IOException {
         ClusterMember leader = leaderConnection.leader();
-        long startNanos = System.nanoTime();
+        long startNanos = scheduler.nanoTime();
         // Fetch in this order, so that the member list is at least as recent as the applied index.
         MemberStatus memberStatus = leaderConnection.memberStatus();
         ClusterStatus status = leaderConnection.status();
@@ -183,18 +190,18 @@ final class SpareLeaderTracker implements Closeable {
     private void ensureUniqueName(List<SpareNodeStatus> spares) throws IOException {
         for (SpareNodeStatus spare : spares) {
             if (spare.member().name().equals(self.name()) && !spare.member().equals(self)) {
-                if (System.nanoTime() - nameUniqueNanos > NAME_CONFLICT_TIMEOUT_NANOS) {
+                if (nameConflictDeadline.isExpired()) {
                     throw spare.member().nameConflictException();
                 }
                 return;
             }
         }
-        nameUniqueNanos = System.nanoTime();
+        nameConflictDeadline = scheduler.deadline(NAME_CONFLICT_TIMEOUT);
     }
 
     private void disconnect() throws IOException {
         leaderTracker.setLeader(null);
-        nameUniqueNanos = System.nanoTime();
+        nameConflictDeadline = scheduler.deadline(NAME_CONFLICT_TIMEOUT);
         SpareToLeaderConnection leaderConnection = connection;
         connection = null;
         if (leaderConnection != null) {

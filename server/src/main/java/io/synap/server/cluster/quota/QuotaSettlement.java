@@ -1,6 +1,8 @@
 package io.synap.server.cluster.quota;
 
 import io.synap.replication.replica.ReplicationSecret;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Task;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
@@ -9,10 +11,8 @@ import io.synap.server.core.quota.QuotaLedger;
 import io.synap.server.core.quota.RateLimitSettings;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,28 +32,27 @@ public final class QuotaSettlement implements MetricSource, AutoCloseable {
     private final ClusterGrid grid;
     private final ClusterQuotas quotas;
     private final List<ClusterGrid.Registration> consumers;
-    private final ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("synap-quota").daemon().factory());
+    private final Task reporter;
     private final LongAdder sent = new LongAdder();
     private final LongAdder dropped = new LongAdder();
     private final LongAdder received = new LongAdder();
     private final LongAdder malformed = new LongAdder();
 
-    private QuotaSettlement(ClusterGrid grid, ClusterQuotas quotas) {
+    private QuotaSettlement(ClusterGrid grid, ClusterQuotas quotas, ClusterScheduler scheduler) {
         this.grid = grid;
         this.quotas = quotas;
         this.consumers = List.of(consume(GENERAL_TOPIC, quotas.general()), consume(AI_TOPIC, quotas.ai()));
+        this.reporter = scheduler.repeatOnPlatformThread(
+                "synap-quota", Duration.ofMillis(QuotaLedger.REPORT_MILLIS), this::report);
     }
 
-    public static QuotaSettlement start(ClusterGrid grid, RateLimitSettings settings, ReplicationSecret secret) {
+    public static QuotaSettlement start(
+            ClusterGrid grid, RateLimitSettings settings, ReplicationSecret secret, ClusterScheduler scheduler) {
         ClusterQuotas quotas = new ClusterQuotas(
                 settings,
                 client -> clientId(secret, client),
                 () -> grid.others().size());
-        QuotaSettlement settlement = new QuotaSettlement(grid, quotas);
-        var _ = settlement.reporter.scheduleWithFixedDelay(
-                settlement::report, QuotaLedger.REPORT_MILLIS, QuotaLedger.REPORT_MILLIS, TimeUnit.MILLISECONDS);
-        return settlement;
+        return new QuotaSettlement(grid, quotas, scheduler);
     }
 
     /** The id under which the client with this account or address appears in reports. */
@@ -86,7 +85,6 @@ public final class QuotaSettlement implements MetricSource, AutoCloseable {
         try {
             (!grid.others().isEmpty() && grid.publish(topic, report) ? sent : dropped).increment();
         } catch (RuntimeException e) {
-            // An exception would cancel all later reports.
             dropped.increment();
             LOG.warn("a report of client quotas cannot be published", e);
         }
@@ -109,6 +107,6 @@ public final class QuotaSettlement implements MetricSource, AutoCloseable {
     @Override
     public void close() {
         consumers.forEach(ClusterGrid.Registration::close);
-        reporter.shutdown();
+        reporter.close();
     }
 }

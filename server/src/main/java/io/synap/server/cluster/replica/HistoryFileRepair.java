@@ -4,6 +4,7 @@ import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.replica.HistoryFileFetcher;
 import io.synap.replication.replica.ReplicationStorage;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -74,6 +75,7 @@ final class HistoryFileRepair {
     private static final int FILES_PER_ATTEMPT = 16;
 
     private final ReplicationService.Dependencies dependencies;
+    private final ClusterScheduler scheduler;
     private final DiskHistoryFileStore store;
     private final HistoryFileFetcher fetcher;
     private final ReplicationThread thread =
@@ -91,8 +93,9 @@ final class HistoryFileRepair {
 
     HistoryFileRepair(ReplicationService.Dependencies dependencies, ReplicationStorage storage) {
         this.dependencies = dependencies;
+        this.scheduler = dependencies.node().scheduler();
         this.store = storage.historyFiles();
-        this.fetcher = new HistoryFileFetcher(storage, new SecureRandom(), System::nanoTime);
+        this.fetcher = new HistoryFileFetcher(storage, new SecureRandom(), scheduler::nanoTime);
         store.setRepairAction(this::repairForRead);
         store.onUnavailable(thread::wake);
         dependencies.node().history().setLossCheck(this::isLostEverywhere);
@@ -170,7 +173,7 @@ final class HistoryFileRepair {
             return true;
         }
         int doublings = waitingReads.containsKey(fileId) ? 0 : Math.min(fileFailures.count() - 1, DOUBLINGS_MAX);
-        return System.nanoTime() - fileFailures.lastNanos()
+        return scheduler.nanoTime() - fileFailures.lastNanos()
                 >= Math.min(BACKOFF_NANOS_MIN << doublings, BACKOFF_NANOS_MAX);
     }
 
@@ -257,7 +260,7 @@ final class HistoryFileRepair {
                 fileId,
                 new Failures(
                         count,
-                        System.nanoTime(),
+                        scheduler.nanoTime(),
                         attempt.isConclusive(),
                         attempt.respondingSources() == attempt.sources()));
         if (read != null && (attempt.isConclusive() || --read.attemptsLeft == 0)) {

@@ -16,6 +16,8 @@ import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.replica.ReplicationClocks;
 import io.synap.replication.replica.ReplicationSecret;
 import io.synap.replication.replica.ReplicationStorage;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.config.ReplicationConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
@@ -27,13 +29,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -80,17 +80,16 @@ public final class ReplicationService implements ReplicationAdmin {
             Runnable restart) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationService.class);
-    private static final Executor BACKGROUND =
-            task -> Thread.ofVirtual().name("synap-replication").start(task);
 
     /** How long a shutdown waits for the replicas to catch up. */
-    private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
     private static final ClientPorts NO_PORTS = new ClientPorts(0, 0);
 
     private final Dependencies dependencies;
     private final DataNode node;
+    private final ClusterScheduler scheduler;
     private final SecureRandom random = new SecureRandom();
     /** A unique random ID of this server, used to detect replication cycles. */
     private final String serverId = ReplicationHistoryId.random(random).toString();
@@ -115,8 +114,10 @@ public final class ReplicationService implements ReplicationAdmin {
     public ReplicationService(Dependencies dependencies) {
         this.dependencies = dependencies;
         this.node = dependencies.node();
+        this.scheduler = node.scheduler();
         this.applied = new AppliedOperationCounter(dependencies.persistence()::applied);
-        this.clocks = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::currentClientOffsetMillis);
+        this.clocks =
+                new ReplicationClocks(scheduler::nanoTime, node.time()::now, node.time()::currentClientOffsetMillis);
         ReplicationStorage storage = dependencies.persistence().storage();
         this.replicas = dependencies.persistence().replicas();
         this.listener =
@@ -426,18 +427,16 @@ public final class ReplicationService implements ReplicationAdmin {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "replicas need the log: persistence.enabled is false");
         }
         CompletableFuture<Boolean> result = new CompletableFuture<>();
-        BACKGROUND.execute(() -> {
-            try {
-                boolean changed = change.run(storage);
-                // Complete first, so that the response is sent before the restart closes the connections.
-                result.complete(changed);
-                if (changed && restarts) {
-                    dependencies.restart().run();
-                }
-            } catch (IOException | RuntimeException e) {
-                result.completeExceptionally(e);
+        CompletableFuture<Boolean> task = scheduler.submit("synap-replication", () -> {
+            boolean changed = change.run(storage);
+            // Complete first, so that the response is sent before the restart closes the connections.
+            result.complete(changed);
+            if (changed && restarts) {
+                dependencies.restart().run();
             }
+            return changed;
         });
+        var _ = task.exceptionally(result::completeExceptionally);
         return result;
     }
 
@@ -473,18 +472,17 @@ public final class ReplicationService implements ReplicationAdmin {
         return dependencies.vertx().close();
     }
 
-    private static void awaitReplicas(ReplicaRegistry registry, OperationLog log) {
+    private void awaitReplicas(ReplicaRegistry registry, OperationLog log) {
         long end = log.appended();
-        long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
+        Deadline deadline = scheduler.deadline(STOP_TIMEOUT);
         log.endBatch();
         for (List<String> laggingReplicas = registry.laggingReplicas(end);
                 !laggingReplicas.isEmpty();
                 laggingReplicas = registry.laggingReplicas(end)) {
-            if (System.nanoTime() - deadline > 0) {
+            if (deadline.isExpired() || !scheduler.trySleep(POLL_INTERVAL)) {
                 LOG.warn("the server stops, although these replicas have not received everything: {}", laggingReplicas);
                 return;
             }
-            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 }

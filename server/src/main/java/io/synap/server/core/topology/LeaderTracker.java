@@ -61,7 +61,7 @@ public final class LeaderTracker {
 
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
     private final MemberLinks links = new MemberLinks();
-    private final MemberSessionTable sessionTable = new MemberSessionTable(System::nanoTime);
+    private final MemberSessionTable sessionTable;
     private final MemberSessionClient sessionClient;
 
     /** The leader's name; empty if it is not known. */
@@ -78,12 +78,13 @@ public final class LeaderTracker {
     private volatile LongSupplier stalenessMillis = () -> Long.MAX_VALUE;
 
     /** @param self the name of this node */
-    public LeaderTracker(String self, SecureRandom random) {
+    public LeaderTracker(String self, SecureRandom random, LongSupplier nanoClock) {
         this.self = self;
         byte[] bytes = new byte[TOKEN_BYTES];
         random.nextBytes(bytes);
         token = HexFormat.of().formatHex(bytes);
-        sessionClient = new MemberSessionClient(self, System::nanoTime, random::nextLong);
+        sessionTable = new MemberSessionTable(nanoClock);
+        sessionClient = new MemberSessionClient(self, nanoClock, random::nextLong);
     }
 
     /** The name of this node. */

@@ -53,7 +53,7 @@ final class ReadFenceTest {
 
     @BeforeEach
     void join() {
-        node.setLeaderTracker(new LeaderTracker("n1", new SecureRandom()));
+        node.setLeaderTracker(new LeaderTracker("n1", new SecureRandom(), System::nanoTime));
     }
 
     @AfterEach

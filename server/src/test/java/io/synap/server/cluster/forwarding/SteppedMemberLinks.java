@@ -94,7 +94,7 @@ public final class SteppedMemberLinks implements AutoCloseable {
         StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20));
         DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
         DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
-        node.setLeaderTracker(new LeaderTracker("n" + nodes.size(), new SecureRandom()));
+        node.setLeaderTracker(new LeaderTracker("n" + nodes.size(), new SecureRandom(), System::nanoTime));
         node.changeRole(ReplicationRole.REPLICA);
         leadership(node).links().start(() -> new MemberLinks.Client() {
             @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.core.time.ClockSources;
 import io.synap.server.core.time.NodeClock;
 import java.io.IOException;
@@ -31,6 +32,7 @@ final class ClusterTimeResolverTest {
     /** Resolves the time from the other members, each of which knows the hour, guesses it, or is unreachable. */
     private void learn(String... others) throws IOException {
         ClusterTimeResolver.resolve(
+                ClusterScheduler.system(),
                 clock,
                 List.of(others).stream()
                         .map(each -> new ClusterMember(each, ""))

@@ -14,7 +14,7 @@ final class RespStepDownTest {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
-            LeaderTracker leadership = new LeaderTracker("n1", new SecureRandom());
+            LeaderTracker leadership = new LeaderTracker("n1", new SecureRandom(), System::nanoTime);
             server.node().setLeaderTracker(leadership);
 
             leadership.links().markReloading();
