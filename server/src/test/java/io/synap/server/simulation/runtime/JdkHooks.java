@@ -34,6 +34,10 @@ public final class JdkHooks {
         return thread;
     }
 
+    private static boolean isInStaticInitializer() {
+        return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("<clinit>")));
+    }
+
     // --- Clocks ---
 
     public static long nanoTime() {
@@ -64,7 +68,7 @@ public final class JdkHooks {
 
     /** A static initializer starts a real thread, such as a cleaner, because it belongs to the JVM and not to a process. */
     public static boolean startsSimulatedThread() {
-        return isSimulated() && !JdkInternals.isInUpcall();
+        return isSimulated() && !isInStaticInitializer();
     }
 
     @SuppressWarnings("DoNotCall") // The continuation runs the thread's body.
@@ -184,6 +188,6 @@ public final class JdkHooks {
 
     /** A static initializer runs only for the first seed in a JVM, so it must not draw from that seed's stream. */
     private static RandomGenerator random() {
-        return JdkInternals.isInUpcall() ? new SplittableRandom(0) : Simulator.running().jdkRandom;
+        return isInStaticInitializer() ? new SplittableRandom(0) : Simulator.running().jdkRandom;
     }
 }

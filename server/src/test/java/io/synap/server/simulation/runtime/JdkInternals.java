@@ -18,7 +18,6 @@ final class JdkInternals {
     private static final MethodHandle NEW_CONTINUATION;
     private static final MethodHandle RUN;
     private static final MethodHandle YIELD;
-    private static final MethodHandle IS_PINNED;
     private static final MethodHandle STACK_WALKER;
     private static final MethodHandle SET_CURRENT_THREAD;
     private static final MethodHandle EXIT;
@@ -35,7 +34,6 @@ final class JdkInternals {
             NEW_CONTINUATION = lookup.findConstructor(continuation, methodType(void.class, scopeType, Runnable.class)).bindTo(scope);
             RUN = lookup.findVirtual(continuation, "run", methodType(void.class)).asType(methodType(void.class, Object.class));
             YIELD = lookup.findStatic(continuation, "yield", methodType(boolean.class, scopeType)).bindTo(scope);
-            IS_PINNED = lookup.findStatic(continuation, "isPinned", methodType(boolean.class, scopeType)).bindTo(scope);
             STACK_WALKER = lookup.findVirtual(continuation, "stackWalker", methodType(StackWalker.class));
             MethodHandles.Lookup inThread = MethodHandles.privateLookupIn(Thread.class, lookup);
             SET_CURRENT_THREAD = inThread.findVirtual(Thread.class, "setCurrentThread", methodType(void.class, Thread.class));
@@ -76,15 +74,6 @@ final class JdkInternals {
             var _ = (boolean) YIELD.invokeExact();
         } catch (Throwable e) {
             throw new AssertionError("a thread has blocked in a static initializer or in a call from native code", e);
-        }
-    }
-
-    /** Whether the JVM itself has called the current code, as it does to load and initialize a class. */
-    static boolean isInUpcall() {
-        try {
-            return (boolean) IS_PINNED.invokeExact();
-        } catch (Throwable e) {
-            throw new AssertionError(e);
         }
     }
 
