@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * run, and restored at its end.
  */
 final class RedisFollower {
-    /** How often a wait loop checks its condition within one poll interval. */
+    /** The number of times that a wait loop checks its condition within one poll interval. */
     private static final int CHECKS_PER_POLL = 20;
 
     /**

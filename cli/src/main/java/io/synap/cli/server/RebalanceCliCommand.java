@@ -21,7 +21,7 @@ final class RebalanceCliCommand {
     private static final Duration REQUEST_TIME_MAX = Duration.ofSeconds(30);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** How long polling tolerates an unavailable cluster. This exceeds the duration of a failover or restart. */
+    /** The polling timeout while the cluster is unavailable. It exceeds the duration of a failover or restart. */
     private static final long UNAVAILABLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
     private static final List<String> MOVE_COLUMNS = List.of("shard", "from", "to", "bytes", "state");

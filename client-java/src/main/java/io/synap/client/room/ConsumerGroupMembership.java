@@ -17,7 +17,7 @@ final class ConsumerGroupMembership {
     /** Joining with this generation replaces an existing member of the same name. */
     private static final int INITIAL_JOIN_GENERATION = 0;
 
-    /** How long handlers may use the cached assignment without asking the server. */
+    /** The TTL of the cached assignment, within which handlers do not ask the server. */
     private static final long ASSIGNMENT_CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /** The number of heartbeats per session timeout. */
     private static final int HEARTBEATS_PER_SESSION = 3;

@@ -62,7 +62,7 @@ final class ClientCallSender implements Runnable {
     private final ClientSendQueue sendQueue;
     private final int messageBytesMax;
 
-    /** How long a caller may block on a full send queue; if empty, at most until the call's deadline. */
+    /** The timeout for blocking on a full send queue; if empty, the call's deadline applies. */
     private final Optional<Duration> blockMax;
 
     private final ReentrantLock wireLock = new ReentrantLock();

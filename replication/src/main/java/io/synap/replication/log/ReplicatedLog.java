@@ -287,7 +287,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         return proposerThread != null && appendBuffer.waitingBytes() > 0;
     }
 
-    /** How long the oldest proposed entry has waited for its commit at this {@link System#nanoTime}; 0 if none waits. */
+    /** Returns the age of the oldest uncommitted proposal at this {@link System#nanoTime}; 0 if there is none. */
     public long commitWaitNanos(long nowNanos) {
         synchronized (inFlight) {
             Proposal oldest = inFlight.peek();

@@ -56,7 +56,7 @@ final class LocalClusterSupervisor {
     private static final long SHORT_RUN_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     /**
-     * How long to wait before a member's exit counts as a crash. Ctrl-C also signals the members, so one can exit
+     * The grace period before a member's exit counts as a crash. Ctrl-C also signals the members, so one can exit
      * before this process has handled the signal.
      */
     private static final long SIGNAL_GRACE_MILLIS = 200;

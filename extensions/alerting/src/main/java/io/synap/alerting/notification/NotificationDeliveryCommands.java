@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 
 /** Tests a channel, and lists, redrives and deletes its dead letters. Thread-safe. */
 final class NotificationDeliveryCommands {
-    /** How long a test waits for delivery. It is short, because the request blocks a thread that all projects share. */
+    /** The delivery timeout of a test. It is short, because the request blocks a thread that all projects share. */
     private static final Duration TEST_WAIT = Duration.ofSeconds(2);
 
     private static final int PAGE_SIZE = 1000;

@@ -30,7 +30,7 @@ final class LogQlAlertCondition implements AlertCondition {
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int STEPS_MAX = 200;
 
-    /** How long a search waits for the index to catch up. */
+    /** The timeout of a search's wait for the index to catch up. */
     private static final long INDEX_WAIT_MILLIS = 1000;
 
     /** An arbitrary evaluation time, used to discover the query's ranges without reading data. */

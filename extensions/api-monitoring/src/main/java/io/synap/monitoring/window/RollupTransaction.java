@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Because these are separate commits, a retry after a crash seals identical content.
  */
 final class RollupTransaction {
-    /** How far a sender's clock may run ahead of the server's. */
+    /** The maximum clock skew by which a sender may be ahead of the server. */
     static final long CLOCK_SKEW_MILLIS_MAX = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RollupTransaction.class);

@@ -53,7 +53,7 @@ public final class TimestampParser {
     private static final int DAY_SECONDS = 86_400;
     private static final int QUARTER_HOUR_SECONDS = 900;
 
-    /** How far in the future a timestamp without a year may be, allowing for a wrong zone or clock. */
+    /** The maximum forward skew of a timestamp without a year, which allows for a wrong zone or clock. */
     private static final int FUTURE_TOLERANCE_SECONDS = 2 * DAY_SECONDS;
 
     private String text = "";

@@ -62,7 +62,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private static final int INCARNATIONS_MAX = 4096;
     private static final int FAILURES_BEFORE_WARNING = 3;
 
-    /** How long {@link #close} waits. After that, the node finishes leaving the grid in the background. */
+    /** The timeout of {@link #close}. After it, the node finishes leaving the grid in the background. */
     private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
 
     private final GridTransport transport;

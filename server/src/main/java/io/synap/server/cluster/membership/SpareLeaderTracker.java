@@ -52,7 +52,7 @@ final class SpareLeaderTracker implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SpareLeaderTracker.class);
     private static final long STALENESS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.STALENESS_MILLIS_MAX);
     /**
-     * How long another spare may use this spare's name. The leader lists a stopped spare for a few seconds, so a spare
+     * The timeout of a name conflict with another spare. The leader lists a stopped spare for a few seconds, so a spare
      * that restarts at another address briefly conflicts with its own former entry.
      */
     private static final Duration NAME_CONFLICT_TIMEOUT = Duration.ofSeconds(5);

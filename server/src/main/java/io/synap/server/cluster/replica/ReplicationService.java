@@ -81,7 +81,7 @@ public final class ReplicationService implements ReplicationAdmin {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationService.class);
 
-    /** How long a shutdown waits for the replicas to catch up. */
+    /** The timeout for the replicas to catch up at shutdown. */
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(2);

@@ -21,7 +21,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
      */
     private static final long WAITED_MILLIS_MAX = Long.MAX_VALUE / 2;
 
-    /** How long the request has already waited elsewhere; it is deducted from a long poll's timeout. */
+    /** The time that the request has already waited elsewhere; it is deducted from a long poll's timeout. */
     protected long waitedMillis;
 
     /** A large value that is streamed as the result; null for a buffered result. */

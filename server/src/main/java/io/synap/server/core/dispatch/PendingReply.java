@@ -69,7 +69,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     @Nullable
     ErrorCode errorCode;
 
-    /** How long the request has waited behind others of its connection before its start. */
+    /** The queueing delay of the request behind others of its connection. */
     protected long queuedNanos;
     /** The log position that must be synced before the output written so far may be sent. */
     long awaitedPosition;
@@ -77,7 +77,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     long retryAfterSeconds;
 
     /**
-     * How often this follower has asked the leader for a write that must precede the handler, see
+     * The number of this follower's requests to the leader for a write that must precede the handler, see
      * {@link LeaderRequiredException}.
      */
     int leaderWriteAttempts;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestRouter {
     /**
-     * How often a prerequisite write is requested from the leader; a failover can lose one attempt. After that the
+     * The maximum attempts to request a prerequisite write from the leader; a failover can lose one. After that the
      * whole request is forwarded, so that the leader reports why it refuses.
      */
     private static final int PREREQUISITE_ATTEMPTS_MAX = 2;

@@ -45,7 +45,7 @@ public final class RetainedHeapLimit {
     /** The usable part of a heap of 256 MiB, without a survivor space. */
     private static final int DEFAULT_HEAP_MIB = 240;
 
-    /** How long a measurement can justify refusals before it is repeated. */
+    /** The TTL of a measurement, within which it can justify refusals. */
     private static final long MEASUREMENT_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** The process-wide limit; null in an embedded server, where the host application owns the heap. */

@@ -32,7 +32,7 @@ final class ExtensionMemoryUsage {
     private static final int HEAP_COPY_FACTOR = 4;
 
     /**
-     * How long a scan result stays cached, per scanned room or queue. Scaling with the size of the scan limits scanning
+     * The TTL of a cached scan result, per scanned room or queue. Scaling with the size of the scan limits scanning
      * to a few percent of the shard lock's time.
      */
     private static final long VALID_NANOS_PER_ENTRY = 20_000;

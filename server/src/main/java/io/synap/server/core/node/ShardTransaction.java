@@ -53,7 +53,7 @@ public final class ShardTransaction {
                     + " acknowledge pending events first";
 
     /**
-     * How far a transaction that has already written may exceed a limit: the number of extra rooms or groups, and of
+     * The allowed overshoot of a limit by a transaction that has written: the number of extra rooms or groups, and of
      * commands that start above the size limit.
      */
     private static final int OVERSHOOT_MAX = 16;
@@ -100,7 +100,7 @@ public final class ShardTransaction {
      */
     boolean hadDiskSpace;
 
-    /** How long the thread has blocked on reading stream events from disk, see {@link HistoryReader}. */
+    /** The time that the thread has blocked on reading stream events from disk, see {@link HistoryReader}. */
     long historyWaitNanos;
 
     /** The dry run in progress; null during real execution. */

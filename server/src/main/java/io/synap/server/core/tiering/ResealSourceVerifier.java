@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResealSourceVerifier {
     /**
-     * How long a verified file may wait for its reseal. The limit keeps a file that is never resealed, for example
+     * The timeout for the reseal of a verified file. It keeps a file that is never resealed, for example
      * because it was trimmed, from blocking other verifications.
      */
     private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -95,7 +95,7 @@ public final class ProtoRequest {
         return number;
     }
 
-    /** How often the client has sent the request; 0 if unspecified. */
+    /** The number of times that the client has sent the request; 0 if unspecified. */
     public long attempt() {
         return attempt;
     }

@@ -39,7 +39,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private static final byte HEAP_FULL = 2;
     private static final byte REFUSED = 3;
 
-    /** How long a member refuses subscriptions locally after {@link #HEAP_FULL}, before it asks the leader again. */
+    /** The backoff after {@link #HEAP_FULL}, during which a member refuses subscriptions without asking the leader. */
     private static final long REFUSAL_MILLIS = 1_000;
 
     private final PubSubService pubSub;

@@ -24,7 +24,7 @@ final class ErrorChangeDetector {
     /** The estimated burst count that corresponds to three separate crashes. */
     private static final double CRASH_BURSTS_MIN = 2.5;
 
-    /** How far around the onset of an incident to search for its cause. */
+    /** The time window around the onset of an incident that is searched for its cause. */
     static final long ONSET_WINDOW_MILLIS = 30_000;
     /**
      * A rare error counts as new only if all its records lie within this final fraction of the log. If it began

@@ -25,7 +25,7 @@ final class RateRiseScan {
     private static final int INTERVALS_MAX = 12;
 
     /**
-     * How far below the evidence threshold an interval may be and still join a rise. Weaker intervals stay in the
+     * The margin below the evidence threshold within which an interval joins a rise. Weaker intervals stay in the
      * baseline.
      */
     private static final double JOIN_EVIDENCE_MARGIN = 3.5;

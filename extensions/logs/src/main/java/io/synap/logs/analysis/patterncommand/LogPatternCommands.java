@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * message, so the mining worker applies it in order with the log lines. Thread-safe.
  */
 public final class LogPatternCommands {
-    /** How long to wait for the worker to apply an edit before responding with 202. */
+    /** The timeout for the worker to apply an edit, after which the response is 202. */
     private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int NAME_CHARS_MAX = 200;

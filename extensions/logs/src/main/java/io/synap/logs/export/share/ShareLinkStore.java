@@ -20,7 +20,7 @@ final class ShareLinkStore {
     private static final int LINKS_PER_PROJECT_MAX = 1000;
     private static final int LINKS_PER_SERVER_MAX = 10_000;
 
-    /** How long an inactive link stays listed and tells visitors why it ended. */
+    /** The retention of an inactive link, during which it stays listed and tells visitors why it ended. */
     private static final long RETENTION_MILLIS = Duration.ofDays(30).toMillis();
 
     /** Limits the cleanup per added link, because each removal waits for the disk. */

@@ -28,7 +28,7 @@ public final class LogLineIngestCommands {
     private static final String RETRY_SECONDS = "1";
 
     /**
-     * How long a request waits for backlog capacity. The worker commits about twice a second; a longer wait would
+     * The timeout of a wait for backlog capacity. The worker commits about twice a second; a longer wait would
      * starve other projects of threads.
      */
     private static final Duration CAPACITY_WAIT = Duration.ofSeconds(1);

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LogFileTailer implements LogSourceReader {
     /**
-     * How long an idle rotated file stays open. A program keeps writing to the rotated file until it reopens its log.
+     * The idle timeout of a rotated file. A program keeps writing to the rotated file until it reopens its log.
      */
     static final long LINGER_MILLIS = 10_000;
 

@@ -36,7 +36,7 @@ public final class LogMiningWorker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogMiningWorker.class);
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
-    /** How long a project counts as active after a time slice. */
+    /** The period after a time slice in which a project counts as active. */
     private static final Duration ACTIVE_WINDOW = Duration.ofMinutes(1);
 
     /**

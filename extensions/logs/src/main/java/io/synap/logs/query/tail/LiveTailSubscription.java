@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 public final class LiveTailSubscription {
     private static final Logger LOG = LoggerFactory.getLogger(LiveTailSubscription.class);
 
-    /** How often the project is polled for deletion, because a soft delete does not change the room. */
+    /** The interval of polling for the project's deletion, because a soft delete does not change the room. */
     static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /** The time after which a tail yields to the others. A query can be slow for every record. */

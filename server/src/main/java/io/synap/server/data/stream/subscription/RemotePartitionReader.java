@@ -44,7 +44,7 @@ public final class RemotePartitionReader {
     /** Once a response has this size, the remaining reads are left for the next request. */
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
-    /** How long loaded history stays pinned for a subscriber that does not poll again. */
+    /** The idle timeout after which loaded history is unpinned if its subscriber does not poll again. */
     private static final long LOAD_RETENTION_MILLIS = 2000;
 
     /** One read of a request. Equal reads of several subscriptions are sent once. */
