@@ -1,5 +1,6 @@
 package io.synap.server.process;
 
+import java.util.concurrent.atomic.AtomicReference;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.tiering.HistoryFileId;
@@ -108,7 +109,13 @@ public final class SealedRoom {
         Eventually.untilAskingRarely(() -> Long.valueOf(events.size()).equals(server.call("XLEN", name)));
         List<Object> expected = new ArrayList<>();
         events.forEach((id, seed) -> expected.add(List.of(id + "-0", List.of("v", value(seed)))));
-        Object reply = read(server);
+        // A member closes its connections when it restarts after a full sync.
+        AtomicReference<@Nullable Object> lastReply = new AtomicReference<>();
+        Eventually.untilAskingRarely(() -> {
+            lastReply.set(read(server));
+            return lastReply.get() != null;
+        });
+        Object reply = lastReply.get();
         assertThat(expected.equals(reply))
                 .as("the events of %s, instead of %.300s", name, reply)
                 .isTrue();

@@ -108,7 +108,7 @@ class ClusterBadDiskTest {
             var drain = cluster.request(followers.getFirst(), "POST", "/cluster/drain", "{'node':'" + leader + "'}");
 
             assertThat(drain.join().body()).contains("\"changed\":true");
-            assertThat(sessions).as("the successor fences this term").hasFieldOrPropertyWithValue("term", term);
+            assertThat(sessions).as("the successor fences this term").hasFieldOrPropertyWithValue("leadingTerm", term);
             assertThat(redis(followers.getFirst(), "INCR", "count")).isEqualTo("2");
             Eventually.untilAskingRarely(() -> !isReady(leader));
         }
