@@ -193,6 +193,10 @@ public final class NodePersistence implements AutoCloseable {
         return manifest.manifest().history();
     }
 
+    public FileStore files() {
+        return files;
+    }
+
     public Path directory() {
         return directory;
     }

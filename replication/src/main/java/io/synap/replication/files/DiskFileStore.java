@@ -123,6 +123,11 @@ public final class DiskFileStore implements FileStore {
     }
 
     @Override
+    public long totalBytes(Path directory) {
+        return directory.toFile().getTotalSpace();
+    }
+
+    @Override
     public Object identity(Path directory) throws IOException {
         Object key = Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
         return key == null ? directory.toRealPath() : key;

@@ -51,6 +51,11 @@ public interface FileStore {
     /** The free bytes in the file system of the directory. */
     long freeBytes(Path directory) throws IOException;
 
+    /** The size of the file system of the directory; 0 if it is unknown. */
+    default long totalBytes(Path directory) {
+        return 0;
+    }
+
     /**
      * Identifies a directory independently of its name. A deleted directory has no identity, and a new one has another.
      */

@@ -6,7 +6,6 @@ import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
-import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -133,7 +132,7 @@ final class AdminOperations {
         BackupReport report;
         try {
             report = BackupCreator.create(
-                    persistence, new DiskFileStore(), target, BackupCreator.HISTORY_FILE_TIMEOUT, this::isLeaderless);
+                    persistence, persistence.files(), target, BackupCreator.HISTORY_FILE_TIMEOUT, this::isLeaderless);
         } catch (IOException e) {
             // A concurrent request may have completed a backup with the same name.
             ensureNoBackupAt(target);

@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.MemberCapabilities;
@@ -8,6 +7,7 @@ import io.synap.replication.raft.MemberDataQuarantine;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.cluster.discovery.DiscoveryMaintenance;
 import io.synap.server.cluster.forwarding.MemberLinkMetrics;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
@@ -28,12 +28,12 @@ import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -84,12 +84,15 @@ public final class ClusterWiring {
      *
      * @throws ConfigException if the member list is invalid
      */
-    static @Nullable RaftGroupClient group(SynapConfig config) throws IOException {
+    static @Nullable RaftGroupClient group(SynapConfig config, ServerPlatform platform, ClusterScheduler scheduler)
+            throws IOException {
         if (!config.cluster().enabled()) {
             return null;
         }
+        Function<List<ClusterMember>, RaftGroupClient> clients =
+                members -> new RaftGroupClient(members, config.tls().raftTls(), scheduler, platform.raft());
         if (config.isDiscovered()) {
-            return GridWiring.clientForDiscoveredMembers(config);
+            return GridWiring.clientForDiscoveredMembers(config, clients);
         }
         String self = config.cluster().node();
         List<ClusterMember> members =
@@ -103,7 +106,7 @@ public final class ClusterWiring {
             throw new ConfigException(
                     List.of("cluster.nodes: two members have the same name or address; give each its own"));
         }
-        return GridWiring.clientForConfiguredMembers(config, members);
+        return GridWiring.clientForConfiguredMembers(config, members, clients);
     }
 
     /**
@@ -199,16 +202,19 @@ public final class ClusterWiring {
      * After a failed start, moves a member's damaged data aside if the cluster can replace it; see
      * {@link MemberDataQuarantine}. Returns whether the start should be retried.
      */
-    static boolean quarantineDamagedData(SynapConfig config, Throwable failure, Clock clock) throws IOException {
-        RaftGroupClient group = group(config);
-        return group != null
-                && MemberDataQuarantine.quarantineForRejoin(
-                        group,
-                        config.cluster().node(),
-                        new DiskFileStore(),
-                        config.persistence().dir(),
-                        failure,
-                        clock);
+    static boolean quarantineDamagedData(SynapConfig config, Throwable failure, ServerPlatform platform)
+            throws IOException {
+        try (ClusterScheduler scheduler = platform.schedulers().get()) {
+            RaftGroupClient group = group(config, platform, scheduler);
+            return group != null
+                    && MemberDataQuarantine.quarantineForRejoin(
+                            group,
+                            config.cluster().node(),
+                            platform.files(),
+                            config.persistence().dir(),
+                            failure,
+                            platform.wallClock());
+        }
     }
 
     private static Map<String, String> limitSettings(SynapConfig config) {

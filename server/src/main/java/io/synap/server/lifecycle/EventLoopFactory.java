@@ -54,15 +54,15 @@ final class EventLoopFactory {
     }
 
     /** @throws IllegalArgumentException if the transport is not available on this machine */
-    static Vertx start(ServerConfig config) {
-        Transport transport = transport(config);
+    static Vertx start(ServerConfig config, ServerPlatform platform) {
+        Transport transport = platform.transports().apply(config);
         LOG.info("{} on {}", Plural.of(config.eventLoopCount(), "event loop"), transport.name());
         return start(transport, config.eventLoopCount());
     }
 
     /** Starts a separate event loop for replication, so that a full sync does not delay clients. */
-    static Vertx startForReplicas(ServerConfig config) {
-        return start(transport(config), 1);
+    static Vertx startForReplicas(ServerConfig config, ServerPlatform platform) {
+        return start(platform.transports().apply(config), 1);
     }
 
     private static Vertx start(Transport transport, int loops) {
@@ -70,7 +70,7 @@ final class EventLoopFactory {
         return VertxInternals.create(options, transport);
     }
 
-    private static Transport transport(ServerConfig config) {
+    static Transport configuredTransport(ServerConfig config) {
         return switch (config.transport()) {
             case AUTO -> bestAvailable();
             case IO_URING -> requireAvailable(Transport.IO_URING);

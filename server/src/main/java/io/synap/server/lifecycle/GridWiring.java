@@ -2,6 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.cluster.discovery.DiscoveredMembers;
 import io.synap.server.cluster.discovery.FounderDirectory;
 import io.synap.server.cluster.discovery.GroupDiscovery;
@@ -21,9 +22,9 @@ import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,14 +45,16 @@ final class GridWiring implements AutoCloseable {
     private static final int RAFT_PORT_DEFAULT = 15700;
 
     private final SynapConfig config;
+    private final ServerPlatform platform;
 
     /** Null if no grid is configured. */
     private final @Nullable SignedGrid grid;
 
     private volatile @Nullable PendingGroupRule pendingGroupRule;
 
-    private GridWiring(SynapConfig config, @Nullable SignedGrid grid) {
+    private GridWiring(SynapConfig config, ServerPlatform platform, @Nullable SignedGrid grid) {
         this.config = config;
+        this.platform = platform;
         this.grid = grid;
     }
 
@@ -65,10 +68,10 @@ final class GridWiring implements AutoCloseable {
     }
 
     /** Starts the grid in the background. */
-    static GridWiring start(SynapConfig config, TransportFactory transports) throws IOException {
+    static GridWiring start(SynapConfig config, ServerPlatform platform) throws IOException {
         GridConfig settings = config.grid();
         if (!config.hasGrid()) {
-            return new GridWiring(config, null);
+            return new GridWiring(config, platform, null);
         }
         validateSecret(config);
         ClusterMember member = localMember(config);
@@ -77,9 +80,9 @@ final class GridWiring implements AutoCloseable {
                 settings.cluster(),
                 ReplicationWiring.secret(config.replication()),
                 self,
-                transports.create(settings, self));
+                platform.gridTransports().create(settings, self));
         grid.start();
-        return new GridWiring(config, grid);
+        return new GridWiring(config, platform, grid);
     }
 
     static GridTransport createHazelcastTransport(GridConfig settings) {
@@ -104,12 +107,12 @@ final class GridWiring implements AutoCloseable {
     }
 
     /** Opens the node's storage. With discovery, the first start blocks until the node's group is found. */
-    NodeStorage openStorage(Clock clock) throws IOException {
+    NodeStorage openStorage() throws IOException {
         DiscoveredMembers discovered = null;
-        if (grid != null && config.isDiscovered() && clientForDiscoveredMembers(config) == null) {
+        if (grid != null && config.isDiscovered() && storedMembers(config) == null) {
             discovered = new GroupDiscovery(config.grid(), grid, config.tls().raftTls()).await();
         }
-        NodeStorage storage = NodeStorage.open(config, clock);
+        NodeStorage storage = NodeStorage.open(config, platform);
         if (grid != null) {
             // A node that runs on a copy of another group's data, such as a restored backup, stays out of the grid.
             grid.suspendWhile(storage.node().groups().recognition()::isCopy);
@@ -153,8 +156,8 @@ final class GridWiring implements AutoCloseable {
      * set up to look for an existing cluster in the grid before it bootstraps one.
      */
     @Nullable
-    RaftGroupClient createRaftGroupClient() throws IOException {
-        RaftGroupClient group = ClusterWiring.group(config);
+    RaftGroupClient createRaftGroupClient(ClusterScheduler scheduler) throws IOException {
+        RaftGroupClient group = ClusterWiring.group(config, platform, scheduler);
         if (group != null && grid != null && !config.isDiscovered()) {
             Path dataFolder = config.persistence().dir();
             group.bootstrapGuard().setDirectory(new FounderDirectory(grid, dataFolder));
@@ -166,38 +169,42 @@ final class GridWiring implements AutoCloseable {
      * Returns a client for the members in {@code cluster.nodes}, plus the members of any existing cluster that the node
      * has found in the grid.
      */
-    static RaftGroupClient clientForConfiguredMembers(SynapConfig config, List<ClusterMember> configured)
+    static RaftGroupClient clientForConfiguredMembers(
+            SynapConfig config, List<ClusterMember> configured, Function<List<ClusterMember>, RaftGroupClient> clients)
             throws IOException {
         Path dataFolder = config.persistence().dir();
         DiscoveredMembers joined = config.hasGrid() ? FounderDirectory.stored(dataFolder) : null;
         if (joined == null) {
-            return new RaftGroupClient(configured, config.tls().raftTls());
+            return clients.apply(configured);
         }
         for (ClusterMember member : configured) {
             joined = joined.including(member);
         }
-        RaftGroupClient group =
-                new RaftGroupClient(joined.members(), config.tls().raftTls());
+        RaftGroupClient group = clients.apply(joined.members());
         group.bootstrapGuard().forbid();
         return group;
     }
 
-    /**
-     * Returns a client for the members that discovery has stored in the data folder; null before the node's first
-     * start.
-     */
-    static @Nullable RaftGroupClient clientForDiscoveredMembers(SynapConfig config) throws IOException {
+    /** Returns the members that discovery has stored in the data folder; null before the node's first start. */
+    private static @Nullable DiscoveredMembers storedMembers(SynapConfig config) throws IOException {
         DiscoveredMembers stored = DiscoveredMembers.read(config.persistence().dir());
-        if (stored == null) {
-            return null;
-        }
-        if (!stored.group().equals(config.grid().group())) {
+        if (stored != null && !stored.group().equals(config.grid().group())) {
             throw new ConfigException(
                     List.of("grid.group: " + config.persistence().dir() + " belongs to the group " + stored.group()
                             + "; use that name, or an empty folder (--data)"));
         }
-        RaftGroupClient group = new RaftGroupClient(
-                stored.including(localMember(config)).members(), config.tls().raftTls());
+        return stored;
+    }
+
+    /** Returns a client for the {@link #storedMembers}, or null if there are none. */
+    static @Nullable RaftGroupClient clientForDiscoveredMembers(
+            SynapConfig config, Function<List<ClusterMember>, RaftGroupClient> clients) throws IOException {
+        DiscoveredMembers stored = storedMembers(config);
+        if (stored == null) {
+            return null;
+        }
+        RaftGroupClient group =
+                clients.apply(stored.including(localMember(config)).members());
         if (!stored.bootstraps()) {
             group.bootstrapGuard().forbid();
         }

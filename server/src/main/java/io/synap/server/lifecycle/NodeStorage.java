@@ -8,7 +8,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.RecoveryReport;
 import io.synap.replication.clock.PersistedClock;
-import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.fullsync.ReplicaOfState;
@@ -23,7 +23,6 @@ import io.synap.replication.raft.FeatureLevelFile;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.replica.ReplicationClocks;
 import io.synap.replication.replica.ReplicationStorage;
-import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.cluster.replica.ReplicationPersistence;
@@ -47,7 +46,6 @@ import io.synap.server.data.collection.OffHeapMemberBuffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Clock;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -123,18 +121,19 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     /** Recovers the content of the data directory, if persistence is enabled. */
-    static NodeStorage open(SynapConfig config, Clock clock) throws IOException {
+    static NodeStorage open(SynapConfig config, ServerPlatform platform) throws IOException {
+        FileStore files = platform.files();
         PersistenceConfig persistenceConfig = config.persistence();
         if (persistenceConfig.enabled()) {
-            checkStartupPreconditions(config);
+            checkStartupPreconditions(config, files);
         }
         SecureRandom random = new SecureRandom();
         String configuredPrimary = config.replication().follow().orElse("");
         ReplicaOfState replicaOf = persistenceConfig.enabled()
-                ? ReplicaOfState.load(new DiskFileStore(), persistenceConfig.dir(), configuredPrimary)
+                ? ReplicaOfState.load(files, persistenceConfig.dir(), configuredPrimary)
                 : new ReplicaOfState(
                         "", configuredPrimary, /* replacesUnrelatedData= */ false, ShardSequenceVector.ZERO);
-        long hashSeed = loadOrCreateHashSeed(config, random);
+        long hashSeed = loadOrCreateHashSeed(config, files, random);
         StorageEngine engine = new StorageEngine(
                 new EngineOptions(hashSeed, accessTrackingMode(config.memory().policy()), config.valueLimitBytes()));
         try {
@@ -142,9 +141,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                     ? NodePersistence.open(
                             persistenceConfig.dir(),
                             persistenceOptions(config, replicaOf),
-                            new DiskFileStore(),
+                            files,
                             engine,
-                            clock,
+                            platform.wallClock(),
                             random)
                     : null;
             if (persistence != null && replicaOf.isPrimary() && bootstrapsAfterDataLoss(config, persistence)) {
@@ -153,7 +152,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             }
             ReplicatedLog replicatedLog =
                     persistence == null ? null : createReplicatedLog(config, replicaOf, persistence, engine);
-            DataNode node = createNode(config, engine, persistence, replicatedLog, clock, random);
+            DataNode node = createNode(config, engine, persistence, replicatedLog, platform, random);
             if (persistence != null) {
                 promoteFormerReplicaAndPersistState(config, persistence, replicaOf, engine);
             }
@@ -163,7 +162,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             if (persistence == null) {
                 return new NodeStorage(engine, null, node, null, replicaOf, null, null);
             }
-            HashSeed.write(new DiskFileStore(), persistenceConfig.dir(), hashSeed);
+            HashSeed.write(files, persistenceConfig.dir(), hashSeed);
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             if (replicatedLog != null) {
@@ -172,8 +171,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                         .snapshots()
                         .setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
             }
-            ReplicaRegistry replicas =
-                    new ReplicaRegistry(storage, new ReplicationClocks(System::nanoTime, node.time()::now));
+            ReplicaRegistry replicas = new ReplicaRegistry(
+                    storage, new ReplicationClocks(platform.clocks().nanos(), node.time()::now));
             if (replicatedLog == null) {
                 // Standalone only: replicas acknowledge positions of the local log, which differ from those of the
                 // replicated log.
@@ -221,7 +220,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         RecoveryReport recovery = persistence.recovery();
         return config.cluster().enabled()
                 && config.cluster().keepData()
-                && !AppliedIndex.isMember(new DiskFileStore(), persistence.directory())
+                && !AppliedIndex.isMember(persistence.files(), persistence.directory())
                 && recovery.sequences().total() > 0
                 && (recovery.history().beginsAfterLossAt(recovery.sequences())
                         || !(recovery.endState() instanceof WalEndState.Closed));
@@ -231,18 +230,18 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Throws if the data folder does not match the configured role, has a newer data format, or if the log buffers
      * exceed direct memory.
      */
-    private static void checkStartupPreconditions(SynapConfig config) throws IOException {
+    private static void checkStartupPreconditions(SynapConfig config, FileStore files) throws IOException {
         PersistenceConfig persistenceConfig = config.persistence();
-        if (!config.cluster().enabled() && AppliedIndex.isMember(new DiskFileStore(), persistenceConfig.dir())) {
+        if (!config.cluster().enabled() && AppliedIndex.isMember(files, persistenceConfig.dir())) {
             throw new IOException(persistenceConfig.dir()
                     + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"
                     + " './synap backup' and './synap restore' for a standalone server");
         }
         if (!config.cluster().enabled() && config.replication().follow().isEmpty()) {
-            ReplicaOfState.ensureNotLost(new DiskFileStore(), persistenceConfig.dir());
+            ReplicaOfState.ensureNotLost(files, persistenceConfig.dir());
         }
         DirectMemory.of(config).ensureLogFits();
-        FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, new DiskFileStore(), persistenceConfig.dir());
+        FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, files, persistenceConfig.dir());
     }
 
     /**
@@ -254,7 +253,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         node.featureLevel().watch(level -> {
             try {
                 if (persistence != null) {
-                    FeatureLevelFile.write(level, new DiskFileStore(), persistence.directory());
+                    FeatureLevelFile.write(level, persistence.files(), persistence.directory());
                 }
                 FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, level);
             } catch (IOException e) {
@@ -275,15 +274,13 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Returns the seed of the engine's key hashes: the stored one, or else a random one. The founding members of a
      * cluster derive the same seed.
      */
-    private static long loadOrCreateHashSeed(SynapConfig config, RandomGenerator random) throws IOException {
+    private static long loadOrCreateHashSeed(SynapConfig config, FileStore files, RandomGenerator random)
+            throws IOException {
         Path dataFolder = config.persistence().dir();
         if (!config.persistence().enabled()) {
             return random.nextLong();
         }
-        return HashSeed.of(
-                new DiskFileStore(),
-                dataFolder,
-                config.cluster().enabled() ? ClusterWiring.sharedRandom(config) : random);
+        return HashSeed.of(files, dataFolder, config.cluster().enabled() ? ClusterWiring.sharedRandom(config) : random);
     }
 
     private static DataNode createNode(
@@ -291,7 +288,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             StorageEngine engine,
             @Nullable NodePersistence persistence,
             @Nullable ReplicatedLog replicatedLog,
-            Clock clock,
+            ServerPlatform platform,
             RandomGenerator random) {
         OperationLog log = persistence == null ? null : persistence.log();
         DataMemoryBudget budget = new DataMemoryBudget(
@@ -304,17 +301,14 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 repliesAwaitSync,
                 budget,
                 createClock(
-                        ClockSources.ofMachine(clock),
-                        engine,
-                        persistence,
-                        config.cluster().enabled()),
+                        platform.clocks(), engine, persistence, config.cluster().enabled()),
                 random,
-                ClusterScheduler.system());
+                platform.schedulers().get());
         node.setTransactionLimit(TransactionSizeLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
         OffHeapMemberBuffer.raiseLimit(config.limits().transactionBytesMax());
         if (persistence != null) {
             persistence.log().onFailure(node::failStop);
-            persistence.historyFiles().setOptions(historyOptions(config));
+            persistence.historyFiles().setOptions(historyOptions(config, persistence));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
             node.history().setStore(persistence.historyFiles());
         }
@@ -329,7 +323,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static void promoteFormerReplicaAndPersistState(
             SynapConfig config, NodePersistence persistence, ReplicaOfState replicaOf, StorageEngine engine)
             throws IOException {
-        DiskFileStore files = new DiskFileStore();
+        FileStore files = persistence.files();
         Path folder = persistence.directory();
         // A replica's copy is consistent once it has applied the sequence numbers in completeAt().
         boolean hasConsistentCopy = replicaOf.completeAt().isWithin(ShardSequenceVector.of(engine::sequence));
@@ -377,7 +371,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (persistence == null) {
             return new NodeClock(clocks, PersistedClock.NONE, 0, isMember, persistedClock -> {});
         }
-        DiskFileStore files = new DiskFileStore();
+        FileStore files = persistence.files();
         Path directory = persistence.directory();
         return new NodeClock(clocks, PersistedClock.read(files, directory), engine.time(), isMember, persistedClock -> {
             try {
@@ -424,11 +418,11 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Returns the options for the files of old stream events. The data folder must exist, because the size of its disk
      * is read.
      */
-    private static HistoryFileStoreOptions historyOptions(SynapConfig config) {
+    private static HistoryFileStoreOptions historyOptions(SynapConfig config, NodePersistence persistence) {
         HistoryConfig history = config.persistence().history();
         return new HistoryFileStoreOptions(
                 history.cacheBytes(config.memoryLimitBytes()),
-                history.diskReserveBytes(config.persistence().dir().toFile().getTotalSpace()));
+                history.diskReserveBytes(persistence.files().totalBytes(persistence.directory())));
     }
 
     private static SnapshotOptions snapshotOptions(SynapConfig config) {
@@ -450,7 +444,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (persistence != null) {
             persistence.snapshots().setOptions(snapshotOptions(config));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
-            persistence.historyFiles().setOptions(historyOptions(config));
+            persistence.historyFiles().setOptions(historyOptions(config, persistence));
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
         }
     }
@@ -492,7 +486,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     @Override
     public void storeReplicaOfState(ReplicaOfState changed) throws IOException {
         if (persistence != null) {
-            changed.write(new DiskFileStore(), persistence.directory());
+            changed.write(persistence.files(), persistence.directory());
         }
         replicaOf = changed;
     }
@@ -533,6 +527,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      * Like {@link #close}, but does not free native memory. A thread that read freed memory would crash the process.
      */
     void closeFiles() throws IOException {
+        node.scheduler().close();
         stopSealing();
         node.records().close();
         if (persistence != null) {

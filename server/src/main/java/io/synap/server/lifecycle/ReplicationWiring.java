@@ -2,7 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.text.FilePaths;
 import io.synap.replication.UnusableDataDirectoryException;
-import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
@@ -18,7 +18,6 @@ import io.synap.server.core.tls.PeerTls;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -31,6 +30,7 @@ final class ReplicationWiring {
     /** Creates the service. {@link ReplicationService#start} opens its ports later. */
     static ReplicationService create(
             SynapConfig config,
+            ServerPlatform platform,
             LiveSettings live,
             NodeStorage storage,
             AccountAuthenticator accounts,
@@ -42,7 +42,7 @@ final class ReplicationWiring {
         ReplicationSecret secret = secret(config.replication());
         boolean hasAuthButNoSecret = config.auth().enabled() && !hasSecret(config.replication());
         return new ReplicationService(new ReplicationService.Dependencies(
-                EventLoopFactory.startForReplicas(config.server()),
+                EventLoopFactory.startForReplicas(config.server(), platform),
                 storage.node(),
                 config.cluster().enabled(),
                 storage,
@@ -55,12 +55,13 @@ final class ReplicationWiring {
     }
 
     /** Quarantines the damaged data of a standalone replica after a failed start. Returns whether it can start. */
-    static boolean quarantineDamagedData(SynapConfig config, Throwable failure, Clock clock) throws IOException {
+    static boolean quarantineDamagedData(SynapConfig config, Throwable failure, ServerPlatform platform)
+            throws IOException {
         if (config.cluster().enabled()
                 || !(failure instanceof UnusableDataDirectoryException unusable && unusable.isDamage())) {
             return false;
         }
-        DiskFileStore files = new DiskFileStore();
+        FileStore files = platform.files();
         Path directory = config.persistence().dir();
         ReplicaOfState replicaOf = ReplicaOfState.load(
                 files, directory, config.replication().follow().orElse(""));
@@ -68,10 +69,10 @@ final class ReplicationWiring {
             return false;
         }
         TlsWiring tls = TlsWiring.load(config.tls());
-        Vertx vertx = EventLoopFactory.startForReplicas(config.server());
+        Vertx vertx = EventLoopFactory.startForReplicas(config.server(), platform);
         try {
-            return new ReplicaDataQuarantine(vertx, tls.peers(), secret(config.replication()), clock)
-                    .quarantineIfPrimaryHasCopy(directory, replicaOf, failure);
+            return new ReplicaDataQuarantine(vertx, tls.peers(), secret(config.replication()), platform.wallClock())
+                    .quarantineIfPrimaryHasCopy(files, directory, replicaOf, failure);
         } finally {
             tls.close();
             var _ = vertx.close();

@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.membership.ReplicatedSettingsStore;
 import io.synap.server.cluster.replica.ReplicationMetrics;
@@ -73,7 +74,7 @@ import org.slf4j.LoggerFactory;
 public final class SynapServer {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
 
-    private final ClusterStrategy clusterStrategy;
+    private final ServerPlatform platform;
     private final SynapConfig config;
     private final NodeStorage storage;
     private final ExpirySweeper expirySweeper;
@@ -122,9 +123,9 @@ public final class SynapServer {
             TracingWiring tracing,
             GridWiring grid,
             NodeStorage storage,
-            ClusterStrategy clusterStrategy) {
+            ServerPlatform platform) {
         this.grid = grid;
-        this.clusterStrategy = clusterStrategy;
+        this.platform = platform;
         this.liveSettings = new LiveSettings(loaded);
         this.tracing = tracing;
         SynapConfig config = loaded.config();
@@ -154,7 +155,7 @@ public final class SynapServer {
                 config.persistence().enabled()
                         ? Optional.of(config.persistence().dir())
                         : Optional.empty());
-        this.vertx = EventLoopFactory.start(config.server());
+        this.vertx = EventLoopFactory.start(config.server(), platform);
     }
 
     /**
@@ -173,46 +174,39 @@ public final class SynapServer {
 
     /** Like {@link #start(SynapConfig)}, with settings that {@link #reload} can read again. */
     public static SynapServer start(LoadedConfig loaded) throws IOException {
-        return startQuarantiningDamagedData(loaded, ClusterStrategy.DEFAULT);
+        return startQuarantiningDamagedData(loaded, ServerPlatform.ofMachine());
     }
 
     /** Starts the server. A member or replica with damaged data quarantines it, and starts again for a full sync. */
-    static SynapServer startQuarantiningDamagedData(LoadedConfig loaded, ClusterStrategy clusterStrategy)
-            throws IOException {
-        Clock clock = Clock.systemUTC();
+    static SynapServer startQuarantiningDamagedData(LoadedConfig loaded, ServerPlatform platform) throws IOException {
         try {
-            return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), clusterStrategy);
+            return start(loaded, List.of(), TracingWiring.start(System.getenv()), platform);
         } catch (IOException | CompletionException e) {
-            if (!ClusterWiring.quarantineDamagedData(loaded.config(), e, clock)
-                    && !ReplicationWiring.quarantineDamagedData(loaded.config(), e, clock)) {
+            if (!ClusterWiring.quarantineDamagedData(loaded.config(), e, platform)
+                    && !ReplicationWiring.quarantineDamagedData(loaded.config(), e, platform)) {
                 throw e;
             }
         }
-        return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), clusterStrategy);
+        return start(loaded, List.of(), TracingWiring.start(System.getenv()), platform);
     }
 
     static SynapServer start(LoadedConfig loaded, Clock clock, List<AccessControl.Rule> rules, TracingWiring tracing)
             throws IOException {
-        return start(loaded, clock, rules, tracing, ClusterStrategy.DEFAULT);
+        return start(loaded, rules, tracing, ServerPlatform.ofMachine(clock));
     }
 
-    /** Starts the server with a custom strategy for joining the cluster. */
     static SynapServer start(
-            LoadedConfig loaded,
-            Clock clock,
-            List<AccessControl.Rule> rules,
-            TracingWiring tracing,
-            ClusterStrategy clusterStrategy)
+            LoadedConfig loaded, List<AccessControl.Rule> rules, TracingWiring tracing, ServerPlatform platform)
             throws IOException {
         SynapServer server;
         try {
-            server = create(loaded, clock, tracing, clusterStrategy);
+            server = create(loaded, tracing, platform);
         } catch (Throwable e) {
             tracing.close();
             throw e;
         }
         try {
-            server.startComponents(clock, rules);
+            server.startComponents(rules);
             return server;
         } catch (Throwable e) {
             server.close();
@@ -220,16 +214,15 @@ public final class SynapServer {
         }
     }
 
-    private static SynapServer create(
-            LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterStrategy clusterStrategy)
+    private static SynapServer create(LoadedConfig loaded, TracingWiring tracing, ServerPlatform platform)
             throws IOException {
         EventLoopFactory.ensureCapacity(loaded.config());
         TlsWiring tls = TlsWiring.load(loaded.config().tls());
-        GridWiring grid = GridWiring.start(loaded.config(), clusterStrategy.transports());
+        GridWiring grid = GridWiring.start(loaded.config(), platform);
         NodeStorage storage = null;
         try {
-            storage = grid.openStorage(clock);
-            return new SynapServer(loaded, tls, tracing, grid, storage, clusterStrategy);
+            storage = grid.openStorage();
+            return new SynapServer(loaded, tls, tracing, grid, storage, platform);
         } catch (Throwable e) {
             grid.close();
             if (storage != null) {
@@ -250,11 +243,11 @@ public final class SynapServer {
         LoggingSetup.check(config.logging());
         var _ = ReplicationWiring.secret(config.replication());
         GridWiring.validateSecret(config);
-        var _ = ClusterWiring.group(config);
+        var _ = ClusterWiring.group(config, ServerPlatform.ofMachine(), ClusterScheduler.system());
         var _ = PerformanceWiring.dsn(config.performance(), System.getenv());
     }
 
-    private void startComponents(Clock clock, List<AccessControl.Rule> rules) throws IOException {
+    private void startComponents(List<AccessControl.Rule> rules) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("the start was interrupted");
         }
@@ -263,7 +256,7 @@ public final class SynapServer {
         storage.node().onFailure(reason -> stopRequested.countDown());
         RoomAuditLog auditLog = AccountWiring.audit(config.auth(), storage.node(), telemetry);
         audit = auditLog;
-        AccountAuthenticator authenticator = AccountWiring.open(config, storage.node(), auditLog, clock);
+        AccountAuthenticator authenticator = AccountWiring.open(config, storage.node(), auditLog, platform.wallClock());
         accounts = authenticator;
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
         AdminOperations operations = new AdminOperations(
@@ -271,7 +264,14 @@ public final class SynapServer {
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
         ReplicationService replicationService = ReplicationWiring.create(
-                config, liveSettings, storage, authenticator, tls.peers(), this::clientPorts, this::requestRestart);
+                config,
+                platform,
+                liveSettings,
+                storage,
+                authenticator,
+                tls.peers(),
+                this::clientPorts,
+                this::requestRestart);
         replication = replicationService;
         telemetry.add(new ReplicationMetrics(replicationService));
         RespCommandServices respServices = new RespWiring(
@@ -281,7 +281,7 @@ public final class SynapServer {
         ReplicatedSettingsStore settings = new ReplicatedSettingsStore(storage.node(), liveSettings);
         resp = respServer;
         openResp(respServer);
-        RaftGroupClient group = grid.createRaftGroupClient();
+        RaftGroupClient group = grid.createRaftGroupClient(storage.node().scheduler());
         HttpWiring wiring = new HttpWiring(
                 config,
                 storage,
@@ -340,8 +340,7 @@ public final class SynapServer {
     private void joinCluster(
             RaftGroupClient group, ReplicationService replicationService, ShardGroupWiring shardGroupWiring)
             throws IOException {
-        clusterComponents = clusterStrategy
-                .joinStrategy()
+        clusterComponents = platform.joinStrategy()
                 .join(
                         config,
                         group,
@@ -402,7 +401,7 @@ public final class SynapServer {
                 "replication.port",
                 Objects.requireNonNull(replication).port()));
         boundPorts.values().removeIf(port -> port == 0);
-        return startQuarantiningDamagedData(liveSettings.localConfigWith(boundPorts), clusterStrategy);
+        return startQuarantiningDamagedData(liveSettings.localConfigWith(boundPorts), platform);
     }
 
     /**

@@ -39,7 +39,7 @@ public final class InMemoryGrid implements AutoCloseable {
     /** Starts a server on this grid; it needs the {@link #settings}. */
     public SynapServer start(SynapConfig config) throws IOException {
         return SynapServer.startQuarantiningDamagedData(
-                LoadedConfig.of(config), new ClusterStrategy(ClusterWiring::join, (_, self) -> new Member(self)));
+                LoadedConfig.of(config), ServerPlatform.ofMachine().withGridTransports((_, self) -> new Member(self)));
     }
 
     /** These settings and those that put a server on this grid. */

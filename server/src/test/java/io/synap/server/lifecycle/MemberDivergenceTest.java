@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -70,13 +69,15 @@ final class MemberDivergenceTest {
     private SynapServer start(SynapConfig config) throws IOException {
         return SynapServer.start(
                 LoadedConfig.of(config),
-                Clock.systemUTC(),
                 List.of(),
                 TracingWiring.start(Map.of()),
-                ClusterStrategy.joining((now, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
-                    loaded.put(now.cluster().node(), storage);
-                    return ClusterWiring.join(now, group, storage, copies, telemetry, ports, restart, shardGroupWiring);
-                }));
+                ServerPlatform.ofMachine()
+                        .withJoinStrategy(
+                                (now, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
+                                    loaded.put(now.cluster().node(), storage);
+                                    return ClusterWiring.join(
+                                            now, group, storage, copies, telemetry, ports, restart, shardGroupWiring);
+                                }));
     }
 
     @AfterEach

@@ -1,7 +1,10 @@
 package io.synap.server.lifecycle;
 
 import io.synap.engine.StorageEngine;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.raft.RaftProvider;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.TempDirectories;
 import io.synap.server.cluster.grid.ClusterGrid;
@@ -14,8 +17,10 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.time.ClockSources;
 import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.testkit.TestServer;
+import io.vertx.core.transport.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -57,6 +62,25 @@ public final class ServerInternals {
 
     public static ClusterGrid grid(SynapServer server) {
         return server.grid();
+    }
+
+    /** Starts a server as the program does, but on a simulated machine. */
+    public static SynapServer startOn(
+            SynapConfig config, ClockSources clocks, FileStore files, Transport transport, RaftProvider raft)
+            throws IOException {
+        return SynapServer.startQuarantiningDamagedData(
+                LoadedConfig.of(config),
+                new ServerPlatform(
+                        clocks,
+                        () -> new ClusterScheduler(
+                                clocks.nanos(), Thread.ofVirtual().factory()),
+                        files,
+                        _ -> transport,
+                        raft,
+                        (_, _) -> {
+                            throw new UnsupportedOperationException("the grid is not simulated");
+                        },
+                        ClusterWiring::join));
     }
 
     /** Starts a server that never has a {@link DelayedQuorum}. */
@@ -105,22 +129,22 @@ public final class ServerInternals {
         }
         return SynapServer.start(
                 new LiveSettings(loaded).localConfigWith(member),
-                clock,
                 rules,
                 tracing,
-                ClusterStrategy.joining(
-                        (config, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
-                            ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
-                            DataNode node = storage.node();
-                            // As a member does, see Membership.
-                            log.onStepDown(reason -> Thread.ofVirtual().start(() -> {
-                                node.changeRole(ReplicationRole.LOADING);
-                                restart.run();
-                            }));
-                            DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
-                            node.featureLevel().confirm(FeatureLevel.MAX);
-                            node.changeRole(ReplicationRole.PRIMARY);
-                            return majority;
-                        }));
+                ServerPlatform.ofMachine(clock)
+                        .withJoinStrategy(
+                                (config, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
+                                    ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
+                                    DataNode node = storage.node();
+                                    // As a member does, see Membership.
+                                    log.onStepDown(reason -> Thread.ofVirtual().start(() -> {
+                                        node.changeRole(ReplicationRole.LOADING);
+                                        restart.run();
+                                    }));
+                                    DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
+                                    node.featureLevel().confirm(FeatureLevel.MAX);
+                                    node.changeRole(ReplicationRole.PRIMARY);
+                                    return majority;
+                                }));
     }
 }

@@ -11,7 +11,6 @@ import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.ShardAccessor;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,10 +30,10 @@ final class SpareFsyncTest {
                         "persistence.segment_bytes=8mb",
                         "cluster.enabled=true",
                         "cluster.nodes=[n1@127.0.0.1:1]"));
-        try (NodeStorage joining = NodeStorage.open(config, Clock.systemUTC())) {
+        try (NodeStorage joining = NodeStorage.open(config, ServerPlatform.ofMachine())) {
             joining.storeReplicaOfState(joining.replicaOfState().withPrimary("127.0.0.1:2", true));
         }
-        try (NodeStorage spare = NodeStorage.open(config, Clock.systemUTC())) {
+        try (NodeStorage spare = NodeStorage.open(config, ServerPlatform.ofMachine())) {
             assertThat(spare.replicatedLog()).isNull();
             OperationLog log = Objects.requireNonNull(spare.persistence()).log();
             // Stands for a replicated write.

@@ -16,7 +16,6 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.SystemRecordService;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,7 +44,7 @@ final class UncommittedSnapshotTest {
                                     "persistence.dir=" + data,
                                     "cluster.enabled=true",
                                     "cluster.nodes=[n1@127.0.0.1:1]")),
-                    Clock.systemUTC());
+                    ServerPlatform.ofMachine());
             // Its read barrier could become an entry of its own, before that of the operation.
             storage.stopSealing();
             log = Objects.requireNonNull(storage.replicatedLog());

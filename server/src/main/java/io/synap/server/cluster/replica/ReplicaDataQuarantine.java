@@ -1,7 +1,6 @@
 package io.synap.server.cluster.replica;
 
 import io.synap.replication.DataDirectory;
-import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.ReplicaOfState;
@@ -35,9 +34,8 @@ public record ReplicaDataQuarantine(Vertx vertx, PeerTls tls, ReplicationSecret 
      * @param damage the cause of the failed start
      * @return whether the replica can start
      */
-    public boolean quarantineIfPrimaryHasCopy(Path directory, ReplicaOfState replicaOf, Throwable damage)
-            throws IOException {
-        FileStore files = new DiskFileStore();
+    public boolean quarantineIfPrimaryHasCopy(
+            FileStore files, Path directory, ReplicaOfState replicaOf, Throwable damage) throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             ShardSequenceVector primarySequences;
             try (PrimaryConnector primary = new PrimaryConnector(vertx, tls, PeerAddress.parse(replicaOf.primary()))) {

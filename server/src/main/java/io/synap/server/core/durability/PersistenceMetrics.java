@@ -8,6 +8,7 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.server.core.metrics.Histogram;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.RequestMetricSource;
+import java.io.IOException;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -35,13 +36,19 @@ public final class PersistenceMetrics implements RequestMetricSource {
         long size;
         do {
             segment--;
-            // 0 for a file that does not exist: earlier segments were deleted after a snapshot.
-            size = WalSegmentNames.path(persistence.directory(), segment)
-                    .toFile()
-                    .length();
+            size = segmentBytes(persistence, segment);
             bytes += size;
         } while (size > 0);
         return bytes;
+    }
+
+    /** Returns 0 for a segment that was deleted after a snapshot. */
+    private static long segmentBytes(NodePersistence persistence, long segment) {
+        try {
+            return persistence.files().size(WalSegmentNames.path(persistence.directory(), segment));
+        } catch (IOException e) {
+            return 0;
+        }
     }
 
     @Override
