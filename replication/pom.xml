@@ -78,6 +78,26 @@
           </execution>
         </executions>
       </plugin>
+      <!-- The server's cluster simulation uses the simulated file system. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Maven resolves test dependencies even with maven.test.skip; the jar is then empty. -->
+              <skip>false</skip>
+              <includes>
+                <include>io/synap/replication/files/Simulated*</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

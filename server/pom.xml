@@ -54,6 +54,13 @@
       <artifactId>synap-replication</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-replication</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
     </dependency>

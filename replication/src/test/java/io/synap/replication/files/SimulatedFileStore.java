@@ -1,7 +1,7 @@
 package io.synap.replication.files;
 
+import java.nio.file.NoSuchFileException;
 import java.io.Closeable;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -26,13 +26,14 @@ import org.jspecify.annotations.Nullable;
  * durable remains.
  */
 public final class SimulatedFileStore implements FileStore {
-    /** A change of a name in a directory: it now refers to a file, or it was removed. */
-    private record NameChange(Path name, SimulatedFile.Content content, boolean present) {}
+    /** A change of a name in a directory: it now refers to a file, or it was removed. The changes of one rename have the same operation number. */
+    private record NameChange(Path name, SimulatedFile.Content content, boolean present, long operation) {}
 
     private Map<Path, SimulatedFile.Content> names = new TreeMap<>();
     private Map<Path, SimulatedFile.Content> durableNames = new TreeMap<>();
     private List<NameChange> unsyncedNames = new ArrayList<>();
     private Set<Path> locks = new HashSet<>();
+    private long operationCount;
     private int epoch;
     private boolean powered = true;
 
@@ -43,6 +44,7 @@ public final class SimulatedFileStore implements FileStore {
     private Predicate<Path> lastingFiles = path -> false;
     private long writesUntilCut = Long.MAX_VALUE;
     private boolean syncsSeparately;
+    private boolean journalsNames;
 
     @Override
     public synchronized FileHandle create(Path file) throws IOException {
@@ -61,7 +63,7 @@ public final class SimulatedFileStore implements FileStore {
         } else {
             names.remove(name);
         }
-        unsyncedNames.add(new NameChange(name, content, present));
+        unsyncedNames.add(new NameChange(name, content, present, operationCount));
     }
 
     @Override
@@ -78,7 +80,7 @@ public final class SimulatedFileStore implements FileStore {
         check();
         SimulatedFile.Content content = names.get(file);
         if (content == null) {
-            throw new FileNotFoundException(file.toString());
+            throw new NoSuchFileException(file.toString());
         }
         return content;
     }
@@ -105,9 +107,16 @@ public final class SimulatedFileStore implements FileStore {
     @Override
     public synchronized void rename(Path from, Path to) throws IOException {
         countWrite();
-        SimulatedFile.Content content = find(from);
-        rename(to, content, true);
-        rename(from, content, false);
+        // A directory is renamed with all files in it.
+        List<Path> moved = names.keySet().stream().filter(name -> name.startsWith(from)).toList();
+        if (moved.isEmpty()) {
+            throw new NoSuchFileException(from.toString());
+        }
+        for (Path name : moved) {
+            SimulatedFile.Content content = find(name);
+            rename(to.resolve(from.relativize(name)), content, true);
+            rename(name, content, false);
+        }
     }
 
     @Override
@@ -184,6 +193,12 @@ public final class SimulatedFileStore implements FileStore {
         return this;
     }
 
+    /** From now on, a power cut keeps a prefix of the unsynced name changes and splits no rename, as ext4 does. */
+    public synchronized SimulatedFileStore journalingNames() {
+        journalsNames = true;
+        return this;
+    }
+
     /** After this many more bytes, the disk is full. */
     public synchronized void fillUpAfter(long bytes) {
         freeBytes = bytes;
@@ -222,10 +237,11 @@ public final class SimulatedFileStore implements FileStore {
         writesUntilCut = Long.MAX_VALUE;
         epoch++;
         locks = new HashSet<>();
+        int journaled = journalsNames ? random.nextInt(unsyncedNames.size() + 1) : 0;
+        long lastJournaled = journaled == 0 ? -1 : unsyncedNames.get(journaled - 1).operation();
         for (NameChange change : unsyncedNames) {
-            // A real file system journals a rename atomically; here its two parts may be separated, which is a stricter
-            // test.
-            if (random.nextInt(2) == 0) {
+            // Without a journal, the two parts of a rename may be separated, which is a stricter test.
+            if (journalsNames ? change.operation() <= lastJournaled : random.nextInt(2) == 0) {
                 apply(change, durableNames);
             }
         }
@@ -261,6 +277,7 @@ public final class SimulatedFileStore implements FileStore {
 
     void countWrite() throws IOException {
         check();
+        operationCount++;
         if (--writesUntilCut < 0) {
             powered = false;
             check();
