@@ -1,10 +1,10 @@
 package io.synap.replication.files;
 
-import java.nio.file.NoSuchFileException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -108,7 +108,8 @@ public final class SimulatedFileStore implements FileStore {
     public synchronized void rename(Path from, Path to) throws IOException {
         countWrite();
         // A directory is renamed with all files in it.
-        List<Path> moved = names.keySet().stream().filter(name -> name.startsWith(from)).toList();
+        List<Path> moved =
+                names.keySet().stream().filter(name -> name.startsWith(from)).toList();
         if (moved.isEmpty()) {
             throw new NoSuchFileException(from.toString());
         }
@@ -238,7 +239,8 @@ public final class SimulatedFileStore implements FileStore {
         epoch++;
         locks = new HashSet<>();
         int journaled = journalsNames ? random.nextInt(unsyncedNames.size() + 1) : 0;
-        long lastJournaled = journaled == 0 ? -1 : unsyncedNames.get(journaled - 1).operation();
+        long lastJournaled =
+                journaled == 0 ? -1 : unsyncedNames.get(journaled - 1).operation();
         for (NameChange change : unsyncedNames) {
             // Without a journal, the two parts of a rename may be separated, which is a stricter test.
             if (journalsNames ? change.operation() <= lastJournaled : random.nextInt(2) == 0) {

@@ -1,0 +1,198 @@
+package io.synap.server.simulation.cluster;
+
+import io.synap.replication.files.FileStore;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.time.ClockSources;
+import io.synap.server.lifecycle.ServerInternals;
+import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.simulation.disk.SimulatedDisk;
+import io.synap.server.simulation.network.Ports;
+import io.synap.server.simulation.runtime.SimulatedHost;
+import io.synap.server.simulation.runtime.SimulatedProcess;
+import io.synap.server.simulation.runtime.Simulator;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A host with a disk, on which a supervisor runs the real server. Confined to the simulation; only the {@code await}
+ * methods block.
+ *
+ * <p>The supervisor restarts a server that has failed. Such a failure ends the run, unless a full disk explains it or it is
+ * {@linkplain #tolerateFailures tolerated}. A node that was stopped or crashed stays down until {@link #start}.
+ */
+public final class SimulatedNode {
+    private static final Duration RESTART_DELAY = Duration.ofSeconds(2);
+
+    private final SimulatedCluster cluster;
+    private final Simulator simulator;
+    private final SimulatedHost host;
+    private final int group;
+    private final SynapConfig config;
+    private final SimulatedDisk disk;
+    private final List<CompletableFuture<?>> reapedProcesses = new ArrayList<>();
+    private @Nullable ServerProcess latest;
+    private @Nullable String exitReason;
+    private Predicate<Throwable> toleratedFailures = _ -> false;
+    private boolean supervised;
+    private int bootCount;
+    private long bootNanos;
+
+    SimulatedNode(SimulatedCluster cluster, Simulator simulator, SimulatedHost host, int group, SynapConfig config) {
+        this.cluster = cluster;
+        this.simulator = simulator;
+        this.host = host;
+        this.group = group;
+        this.config = config;
+        this.disk = new SimulatedDisk(simulator.random("disk of " + host.name()));
+    }
+
+    public String name() {
+        return host.name();
+    }
+
+    public SimulatedHost host() {
+        return host;
+    }
+
+    /** The number of the node's shard group, from 1. */
+    public int group() {
+        return group;
+    }
+
+    public SynapConfig config() {
+        return config;
+    }
+
+    public SimulatedDisk disk() {
+        return disk;
+    }
+
+    /** The node's entry in {@code cluster.nodes}. */
+    public String raftEntry() {
+        return raftEntry(host);
+    }
+
+    static String raftEntry(SimulatedHost host) {
+        return host.name() + "@" + host.address() + ":" + Ports.RAFT;
+    }
+
+    /** The latest process, which may have ended. */
+    public SimulatedProcess process() {
+        return Objects.requireNonNull(latest, "the node was never started").process();
+    }
+
+    /** Whether the node has a live process, which may be starting, paused or stopping. */
+    public boolean isRunning() {
+        return latest != null && !latest.process().isCrashed();
+    }
+
+    /** Null while the server is down, starts or stops. A caller must not keep it while it blocks, because it may be freed. */
+    public @Nullable SynapServer server() {
+        return latest == null ? null : latest.server();
+    }
+
+    /** The data of {@link #server}. */
+    public @Nullable DataNode dataNode() {
+        SynapServer server = server();
+        return server == null ? null : ServerInternals.node(server);
+    }
+
+    /** Whether the node considers itself the leader. A partitioned or paused node may be wrong. */
+    public boolean isLeader() {
+        DataNode node = dataNode();
+        return node != null && node.role() == ReplicationRole.PRIMARY;
+    }
+
+    /** Why the latest process has failed; null if it has not. */
+    public @Nullable String exitReason() {
+        return exitReason;
+    }
+
+    /** Declares the failures of the server that an injected fault explains. */
+    public void tolerateFailures(Predicate<Throwable> failures) {
+        toleratedFailures = failures;
+    }
+
+    /** Starts a process, unless one runs. */
+    public void start() {
+        if (isRunning()) {
+            return;
+        }
+        if (latest == null || latest.process().lostPower()) {
+            bootCount++;
+            bootNanos = host.nanoTime();
+        }
+        supervised = true;
+        exitReason = null;
+        SimulatedProcess process = host.startProcess();
+        FileStore files = disk.open(process);
+        ClockSources clocks = new ClockSources(
+                Clock.systemUTC(),
+                host::nanoTime,
+                () -> TimeUnit.NANOSECONDS.toMillis(host.nanoTime() - bootNanos),
+                name() + "-boot-" + bootCount);
+        ServerProcess started = new ServerProcess(process);
+        latest = started;
+        reapedProcesses.add(started.reaped());
+        started.launch(
+                () -> ServerInternals.startOn(
+                        config, clocks, files, cluster.network().vertxTransport(), null),
+                server -> cluster.announceStart(this, server),
+                this::onFailure);
+    }
+
+    private void onFailure(Throwable failure) {
+        exitReason = failure.getCause() == null ? failure.toString() : failure + ": " + failure.getCause();
+        simulator.trace(name(), "the server has failed: " + exitReason);
+        if (!disk.wasFullSinceOpen() && !toleratedFailures.test(failure)) {
+            simulator.fail(new AssertionError(name() + " has failed without a disk fault: " + exitReason, failure));
+        }
+        simulator.schedule(RESTART_DELAY.toNanos(), () -> {
+            if (supervised) {
+                start();
+            }
+        });
+    }
+
+    /** Begins a graceful shutdown, as SIGTERM does. */
+    public void stop() {
+        supervised = false;
+        if (latest != null) {
+            latest.stop();
+        }
+    }
+
+    /** Kills the process. A power cut also loses unsynced data, and reboots the host. */
+    public void crash(boolean powerCut) {
+        supervised = false;
+        if (isRunning()) {
+            process().crash(powerCut);
+        }
+    }
+
+    /** Waits until the latest process has exited or crashed. */
+    public void awaitExit() {
+        if (latest != null) {
+            latest.awaitExit();
+        }
+    }
+
+    /** Waits until all processes of the node have freed their memory. */
+    void awaitReaped() {
+        List.copyOf(reapedProcesses).forEach(CompletableFuture::join);
+    }
+
+    @Override
+    public String toString() {
+        return name();
+    }
+}
