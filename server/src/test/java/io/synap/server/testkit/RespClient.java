@@ -2,6 +2,7 @@ package io.synap.server.testkit;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +23,7 @@ public final class RespClient implements AutoCloseable {
     /** An error as the server worded it. */
     public record ErrorReply(String message) {}
 
-    private final Socket socket;
+    private final Closeable socket;
     private final InputStream in;
     private final OutputStream out;
 
@@ -41,11 +42,19 @@ public final class RespClient implements AutoCloseable {
 
     /** Over a connection of any kind, such as one with TLS. */
     public RespClient(Socket connected, int replyMillisMax) throws IOException {
-        socket = connected;
-        socket.setTcpNoDelay(true);
-        socket.setSoTimeout(replyMillisMax);
-        in = new BufferedInputStream(socket.getInputStream(), 64 * 1024);
-        out = new BufferedOutputStream(socket.getOutputStream(), 64 * 1024);
+        this(
+                new BufferedInputStream(connected.getInputStream(), 64 * 1024),
+                new BufferedOutputStream(connected.getOutputStream(), 64 * 1024),
+                connected);
+        connected.setTcpNoDelay(true);
+        connected.setSoTimeout(replyMillisMax);
+    }
+
+    /** Uses the buffered streams of a connection that is not a {@link Socket}. */
+    public RespClient(InputStream in, OutputStream out, Closeable socket) {
+        this.in = in;
+        this.out = out;
+        this.socket = socket;
     }
 
     public @Nullable Object call(String... command) throws IOException {
