@@ -3,7 +3,6 @@ package io.synap.replication.raft;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardDigestRange;
 import io.synap.replication.raft.SimulatedMember.Awaited;
-import io.synap.replication.raft.SimulatedMember.Entry;
 import io.synap.replication.replica.RandomWorkload;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -126,7 +125,7 @@ final class RaftSimulation implements AutoCloseable {
                 }
             }
             case 2, 3, 4, 5 -> {
-                if (member.applied < member.committed) {
+                if (member.applied < member.entries.commitIndex()) {
                     member.apply();
                 }
             }
@@ -168,7 +167,7 @@ final class RaftSimulation implements AutoCloseable {
         long term = members.stream().mapToLong(each -> each.term).max().orElse(0) + 1;
         List<SimulatedMember> voters = members.stream()
                 .filter(each -> each.isUp() && each != cutOff && (each == candidate || random.nextInt(3) > 0))
-                .filter(each -> isUpToDate(candidate, each))
+                .filter(each -> each.entries.allowsVoteFor(candidate.entries.lastTerm(), candidate.entries.lastIndex()))
                 .toList();
         if (voters.size() <= MEMBERS / 2) {
             return;
@@ -179,17 +178,7 @@ final class RaftSimulation implements AutoCloseable {
         note(candidate.name + " leads in term " + term);
         leaders++;
         candidate.leads = true;
-        candidate.entries.add(new Entry(term, null));
-    }
-
-    private static boolean isUpToDate(SimulatedMember candidate, SimulatedMember voter) {
-        long left = lastTerm(candidate);
-        long right = lastTerm(voter);
-        return left > right || (left == right && candidate.entries.size() >= voter.entries.size());
-    }
-
-    private static long lastTerm(SimulatedMember member) {
-        return member.entries.isEmpty() ? 0 : member.entries.getLast().term();
+        candidate.entries.append(term, new byte[0]);
     }
 
     /** A member hears of a term. A leader of an earlier one steps down. */
@@ -210,30 +199,21 @@ final class RaftSimulation implements AutoCloseable {
             return;
         }
         learn(to, leader.term);
-        int same = 0;
-        while (same < Math.min(leader.entries.size(), to.entries.size())
-                && leader.entries.get(same).term() == to.entries.get(same).term()) {
-            same++;
+        long same = leader.entries.lastIndex();
+        while (!to.entries.matches(leader.entries.termAt(same), same)) {
+            same--;
         }
-        if (same < to.committed) {
-            throw new AssertionError("the model takes back what was agreed on");
-        }
-        int end = same + random.nextInt(leader.entries.size() - same + 1);
-        if (end > same) {
-            to.entries.subList(same, to.entries.size()).clear();
-            to.entries.addAll(leader.entries.subList(same, end));
-        }
-        if (end > leader.committed && leader.entries.get(end - 1).term() == leader.term) {
-            leader.committed = end;
-        }
-        to.committed = Math.max(to.committed, Math.min(leader.committed, end));
+        long end = same + random.nextInt(Math.toIntExact(leader.entries.lastIndex() - same + 1));
+        var _ = to.entries.merge(same, leader.entries.slice(same, end));
+        leader.entries.commitAsLeader(leader.term, end);
+        to.entries.commitAsFollower(leader.entries.commitIndex(), end);
     }
 
     /** The leader's log takes an entry, or refuses it and says so later. */
     void propose(SimulatedMember member, byte[] content) {
         if (member.leads && (calm || random.nextInt(60) > 0)) {
             // Perhaps it leads again, in another term than that in which it has executed this.
-            member.entries.add(new Entry(member.term, content));
+            member.entries.append(member.term, content);
         } else {
             member.steppedDown = true;
         }
@@ -290,9 +270,9 @@ final class RaftSimulation implements AutoCloseable {
                         .allMatch(each -> each.isUp()
                                 && !each.restartWanted
                                 && each.waiting.isEmpty()
-                                && each.entries.size()
-                                        == members.getFirst().entries.size()
-                                && each.applied == each.entries.size()
+                                && each.entries.lastIndex()
+                                        == members.getFirst().entries.lastIndex()
+                                && each.applied == each.entries.lastIndex()
                                 && each.term == members.getFirst().term);
     }
 

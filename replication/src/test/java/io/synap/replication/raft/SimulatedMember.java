@@ -47,10 +47,6 @@ import org.jspecify.annotations.Nullable;
  * state. Confined to one thread.
  */
 final class SimulatedMember {
-    /** An entry of the Raft log; without content it is the first one of a leader. */
-    @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
-    record Entry(long term, byte @Nullable [] content) {}
-
     /** What a client waits for: everything that a shard had executed when it asked. */
     record Awaited(long term, int shard, long sequence, long position, long confirmedBefore) {}
 
@@ -62,13 +58,12 @@ final class SimulatedMember {
             new WalOptions(FsyncPolicy.OS, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1_000).inSteps();
 
     final String name;
-    // What survives: the Raft log is always durable.
-    final List<Entry> entries = new ArrayList<>();
+    // What survives: the Raft log is always durable. A leader's first entry is empty.
+    final ModelLog<byte[]> entries = new ModelLog<>(0, 0);
     long term;
 
     // The state of the process.
     boolean leads;
-    int committed;
     int applied;
     final List<Awaited> waiting = new ArrayList<>();
 
@@ -147,7 +142,7 @@ final class SimulatedMember {
                 () -> {});
         AppliedIndex appliedIndex = AppliedIndex.read(files, DIRECTORY);
         applied = appliedIndex == null ? 0 : Math.toIntExact(appliedIndex.index());
-        committed = applied;
+        entries.restartAt(applied);
         leads = false;
         serves = 0;
         restartWanted = false;
@@ -208,10 +203,10 @@ final class SimulatedMember {
 
     /** Gives the next entry that was committed to the member. */
     void apply() {
-        Entry entry = entries.get(applied);
         applied++;
+        ModelLog.Entry<byte[]> entry = entries.get(applied);
         byte[] content = entry.content();
-        if (content == null) {
+        if (content.length == 0) {
             if (leads && entry.term() == term && serves == 0 && !restartWanted) {
                 // As ClusterMemberRuntime does, once everything before was applied.
                 serves = term;
