@@ -1,5 +1,6 @@
 package io.synap.replication.files;
 
+import java.util.SortedMap;
 import io.synap.protocol.memory.RawMemory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ final class SimulatedFile implements FileHandle {
     /** The content of a file: sectors that are not all zero, and the durable ones. */
     @SuppressWarnings("ReferenceEquality") // Every write makes new sectors, so the same array is the same write.
     static final class Content {
-        private Map<Long, byte[]> sectors = new TreeMap<>();
+        private final SortedMap<Long, byte[]> sectors = new TreeMap<>();
         private Map<Long, byte[]> durable = new TreeMap<>();
         /** Sectors that a failed sync did not write. The system treats them as written until they change. */
         private final Map<Long, byte[]> dropped = new TreeMap<>();
@@ -172,17 +173,13 @@ final class SimulatedFile implements FileHandle {
         synchronized (files) {
             files.checkAlive(epoch);
             long count = Math.max(0, Math.min(length, content.size - position));
-            for (long done = 0; done < count; ) {
-                long at = position + done;
-                long part = Math.min(SECTOR - at % SECTOR, count - done);
-                byte[] sector = content.sectors.get(at / SECTOR);
-                if (sector == null) {
-                    RawMemory.fill(address + done, part, (byte) 0);
-                } else {
-                    RawMemory.copy(sector, (int) (at % SECTOR), address + done, (int) part);
-                }
-                done += part;
-            }
+            long end = position + count;
+            RawMemory.fill(address, count, (byte) 0);
+            content.sectors.subMap(position / SECTOR, Math.ceilDiv(end, SECTOR)).forEach((number, sector) -> {
+                long from = Math.max(position, number * SECTOR);
+                long to = Math.min(end, (number + 1) * SECTOR);
+                RawMemory.copy(sector, (int) (from % SECTOR), address + from - position, (int) (to - from));
+            });
             return count;
         }
     }

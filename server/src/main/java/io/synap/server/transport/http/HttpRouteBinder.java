@@ -6,7 +6,7 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 public final class HttpRouteBinder {
     private final CommandRegistry commands;
     private final List<SubscriptionRoute> subscriptions;
-    private final Map<CommandRoute, RouteHandler> handlers = new HashMap<>();
+    private final Map<CommandRoute, RouteHandler> handlers = new IdentityHashMap<>();
     private final List<HttpRoute> bound = new ArrayList<>();
 
     public HttpRouteBinder(CommandRegistry commands, List<SubscriptionRoute> subscriptions) {
