@@ -1,6 +1,5 @@
 package io.synap.replication.files;
 
-import java.util.SortedMap;
 import io.synap.protocol.memory.RawMemory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -8,6 +7,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** An open file of the simulated file system. Thread-safe by the file system's lock. */

@@ -5,6 +5,7 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.ClusterWiring;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.simulation.network.SimulatedNetwork;
+import io.synap.server.simulation.raft.RaftModel;
 import io.synap.server.simulation.runtime.SimulatedHost;
 import io.synap.server.simulation.runtime.Simulator;
 import java.time.Duration;
@@ -26,6 +27,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private final Simulator simulator;
     private final SimulatedNetwork network;
+    private final RaftModel raft;
     private final ServerSettings settings;
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private final List<BiConsumer<SimulatedNode, SynapServer>> startListeners = new ArrayList<>();
@@ -36,6 +38,7 @@ public final class SimulatedCluster implements AutoCloseable {
         ServerLogAppender.install();
         this.simulator = simulator;
         this.network = network;
+        this.raft = new RaftModel(simulator, network);
         this.settings = ServerSettings.draw(simulator.random("server settings"))
                 .with("cluster.enabled=true")
                 .with(settings);
@@ -95,6 +98,10 @@ public final class SimulatedCluster implements AutoCloseable {
                 .filter(node -> node.isLeader() && !node.process().isPaused())
                 .findFirst()
                 .orElse(null);
+    }
+
+    public RaftModel raft() {
+        return raft;
     }
 
     SimulatedNetwork network() {

@@ -1,6 +1,7 @@
 package io.synap.server.simulation.cluster;
 
 import io.synap.replication.files.FileStore;
+import io.synap.replication.raft.RaftProvider;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -135,6 +136,7 @@ public final class SimulatedNode {
         exitReason = null;
         SimulatedProcess process = host.startProcess();
         FileStore files = disk.open(process);
+        RaftProvider raft = cluster.raft().provider(process, disk);
         ClockSources clocks = new ClockSources(
                 Clock.systemUTC(),
                 host::nanoTime,
@@ -145,7 +147,7 @@ public final class SimulatedNode {
         reapedProcesses.add(started.reaped());
         started.launch(
                 () -> ServerInternals.startOn(
-                        config, clocks, files, cluster.network().vertxTransport(), null),
+                        config, clocks, files, cluster.network().vertxTransport(), raft),
                 server -> cluster.announceStart(this, server),
                 this::onFailure);
     }
