@@ -1,0 +1,27 @@
+package io.synap.server.core.metrics;
+
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Reads gauges without a scrape, which would also read files of the host. Stateless. */
+public final class GaugeReader {
+    private GaugeReader() {}
+
+    /** Returns the sum of each gauge over its labels, by the name without a prefix. */
+    public static Map<String, Long> read(List<MetricSource> sources) {
+        MetricFamilies families = new MetricFamilies("", Map.of(), (name, failure) -> {
+            throw new AssertionError("the metric " + name + " has failed", failure);
+        });
+        sources.forEach(families::collect);
+        Map<String, Long> sums = new TreeMap<>();
+        for (MetricSnapshot family : families.snapshots()) {
+            if (family instanceof GaugeSnapshot gauge) {
+                gauge.getDataPoints().forEach(point -> sums.merge(gauge.getMetadata().getName(), (long) point.getValue(), Long::sum));
+            }
+        }
+        return sums;
+    }
+}

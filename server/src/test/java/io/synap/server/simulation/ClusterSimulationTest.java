@@ -1,0 +1,71 @@
+package io.synap.server.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.simulation.network.SimulatedNetwork;
+import io.synap.server.simulation.runtime.SimulationJvm;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@link SimulationMain} in a JVM of its own, because the simulator rewrites classes of the JDK. That JVM detects hangs itself. */
+@Timeout(value = 1, unit = TimeUnit.DAYS)
+class ClusterSimulationTest {
+    /** A short run ends before the optimizing compiler pays. */
+    private static final String C1_ONLY = "-XX:TieredStopAtLevel=1";
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void fixedSeedsOfEachStagePassAndARepeatedSeedHasTheSameTrace() throws Exception {
+        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=3", "-Dsynap.repeats=1", "-Dsynap.seconds=30")).hasSize(4);
+    }
+
+    @Test
+    @Tag("nightly")
+    void seedHasTheSameTraceInAFreshJvmAsAfterOtherSeeds() throws Exception {
+        long seed = Long.getLong("synap.seed", 1);
+        List<String> afterOthers = simulate(C1_ONLY, "-Dsynap.seed=" + seed, "-Dsynap.seeds=6");
+
+        assertThat(simulate(C1_ONLY, "-Dsynap.seed=" + (seed + 3), "-Dsynap.seeds=3")).isEqualTo(afterOthers.subList(3, 6));
+    }
+
+    @Test
+    @Tag("nightly")
+    void selectedSeedsPass() throws Exception {
+        String[] options = Stream.of("seed", "seeds", "stage", "seconds", "repeats", "failures", "trace")
+                .map(name -> "synap." + name)
+                .filter(property -> System.getProperty(property) != null)
+                .map(property -> "-D" + property + "=" + System.getProperty(property))
+                .toArray(String[]::new);
+
+        assertThat(simulate(options)).isNotEmpty();
+    }
+
+    /** Fails unless all runs pass, and returns their summaries. */
+    private List<String> simulate(String... options) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(SimulationJvm.command(folder));
+        command.addAll(SimulatedNetwork.JVM_PROPERTIES);
+        command.addAll(List.of(options));
+        command.add(SimulationMain.class.getName());
+        Process jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try (BufferedReader output = jvm.inputReader()) {
+            List<String> lines = output.lines().peek(System.out::println).toList();
+            assertThat(jvm.waitFor())
+                    .withFailMessage(() -> "the simulation has failed:\n" + String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size())))
+                    .isZero();
+            return lines.stream().filter(line -> line.startsWith("passed ")).toList();
+        } finally {
+            jvm.destroyForcibly();
+        }
+    }
+}

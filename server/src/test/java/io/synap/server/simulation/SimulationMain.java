@@ -1,0 +1,138 @@
+package io.synap.server.simulation;
+
+import io.synap.server.simulation.runtime.Simulator;
+import io.synap.server.simulation.runtime.Trace;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Runs seeds of the {@link ClusterSimulation}, in the JVM that {@link ClusterSimulationTest} starts. It prints a line
+ * for each run, and exits with 1 if one has failed. The manual's page on the simulator lists its system properties.
+ * Confined to the main thread.
+ */
+final class SimulationMain {
+    private static final Path TRACES = Path.of("target", "simulation");
+    private static final int TRACE_LINES_PRINTED = 40;
+
+    /** The real time after which a run counts as hung, because a thread spins or has blocked the carrier thread. */
+    private static final Duration HANG_TIMEOUT = Duration.ofMinutes(5);
+
+    private record Run(Stage stage, long seed) {
+        String stageName() {
+            return stage.name().toLowerCase(Locale.ROOT);
+        }
+
+        @Override
+        public String toString() {
+            return stageName() + "-" + seed;
+        }
+    }
+
+    private final long faultSeconds = Long.getLong("synap.seconds", 120);
+    private final String traceMode = System.getProperty("synap.trace", "");
+    private long simulatedNanos;
+    private int runCount;
+    private int failureCount;
+
+    static void main() throws IOException {
+        ConcurrencyProbe.main();
+        System.exit(new SimulationMain().runAll() ? 0 : 1);
+    }
+
+    private boolean runAll() throws IOException {
+        List<Run> planned = plan();
+        int repeats = Math.min(Integer.getInteger("synap.repeats", 0), planned.size());
+        int failuresMax = Integer.getInteger("synap.failures", 1);
+        List<Trace> originals = new ArrayList<>();
+        for (int i = 0; i < planned.size() && failureCount < failuresMax; i++) {
+            Trace trace = execute(planned.get(i));
+            if (i < repeats) {
+                originals.add(trace);
+            }
+        }
+        for (int i = 0; i < originals.size() && failureCount < failuresMax; i++) {
+            checkSameTrace(planned.get(i), originals.get(i), execute(planned.get(i)));
+        }
+        double cpuSeconds = ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+        System.out.printf(Locale.ROOT, "%d runs, %d failed: %.2f simulated hours in %.0f s of CPU time, %.1f simulated seconds in each%n",
+                runCount, failureCount, simulatedNanos / 3.6e12, cpuSeconds, simulatedNanos / 1e9 / cpuSeconds);
+        return failureCount == 0;
+    }
+
+    /** Consecutive seeds take the selected stages in turn. */
+    private static List<Run> plan() {
+        String selected = System.getProperty("synap.stage");
+        List<Stage> stages = selected == null ? List.of(Stage.values())
+                : Arrays.stream(selected.toUpperCase(Locale.ROOT).split(",")).map(Stage::valueOf).toList();
+        List<Run> runs = new ArrayList<>();
+        for (int i = 0; i < Integer.getInteger("synap.seeds", 1); i++) {
+            runs.add(new Run(stages.get(i % stages.size()), Long.getLong("synap.seed", 1) + i));
+        }
+        return runs;
+    }
+
+    private Trace execute(Run run) throws IOException {
+        Trace trace = new Trace(_ -> {}, traceMode.equals("threads"));
+        Simulator simulator = new Simulator(run.seed(), trace);
+        Thread watchdog = startWatchdog(run);
+        try {
+            String summary = new ClusterSimulation(simulator, run.stage(), Duration.ofSeconds(faultSeconds)).run();
+            System.out.printf(Locale.ROOT, "passed %s, trace %016x, %.0f s: %s%n", run, trace.digest(), simulator.now() / 1e9, summary);
+            if (!traceMode.isEmpty()) {
+                write(run + ".trace", trace.lines());
+            }
+        } catch (AssertionError violation) {
+            List<String> lines = trace.lines();
+            lines.subList(Math.max(0, lines.size() - TRACE_LINES_PRINTED), lines.size()).forEach(System.out::println);
+            violation.printStackTrace(System.out);
+            reportFailure(run, String.valueOf(violation.getMessage()).lines().findFirst().orElse(""));
+            write(run + ".trace", lines);
+            write(run + ".threads", simulator.describeThreads());
+        } finally {
+            watchdog.interrupt();
+        }
+        runCount++;
+        simulatedNanos += simulator.now();
+        return trace;
+    }
+
+    private void checkSameTrace(Run run, Trace original, Trace repeated) throws IOException {
+        if (original.digest() != repeated.digest()) {
+            reportFailure(run, "its second run has another trace; compare them with -Dsynap.repeats=1 -Dsynap.trace=threads");
+            write(run + ".first.trace", original.lines());
+            write(run + ".second.trace", repeated.lines());
+        }
+    }
+
+    private void reportFailure(Run run, String reason) {
+        failureCount++;
+        System.out.println("FAILED " + run + ": " + reason);
+        System.out.println("repeat it with: ./synap test 'ClusterSimulationTest#selectedSeedsPass' -Dsynap.stage=" + run.stageName()
+                + " -Dsynap.seed=" + run.seed() + " -Dsynap.seconds=" + faultSeconds);
+    }
+
+    private static void write(String name, List<String> lines) throws IOException {
+        System.out.println("wrote " + Files.write(Files.createDirectories(TRACES).resolve(name), lines).toAbsolutePath());
+    }
+
+    private Thread startWatchdog(Run run) {
+        Thread carrier = Thread.currentThread();
+        return Thread.ofPlatform().daemon().start(() -> {
+            try {
+                Thread.sleep(HANG_TIMEOUT.plusSeconds(faultSeconds));
+            } catch (InterruptedException e) {
+                // The run has ended.
+                return;
+            }
+            Arrays.stream(carrier.getStackTrace()).forEach(frame -> System.out.println("\tat " + frame));
+            reportFailure(run, "it does not end");
+            Runtime.getRuntime().halt(1);
+        });
+    }
+}

@@ -1,0 +1,13 @@
+package io.synap.server.simulation;
+
+/** The part of the cluster protocol that a simulation exercises. All stages have the same workloads and faults. */
+public enum Stage {
+    /** One shard group with fixed members: forwarding, member sessions, retries, blocking waits, read fences and the lease. */
+    FORWARDING,
+
+    /** One shard group whose members an operator adds, removes and replaces. */
+    MEMBERSHIP,
+
+    /** Two shard groups between which an operator migrates shards. */
+    MIGRATION
+}

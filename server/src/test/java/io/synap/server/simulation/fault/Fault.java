@@ -1,0 +1,93 @@
+package io.synap.server.simulation.fault;
+
+import io.synap.server.simulation.cluster.SimulatedNode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+
+/** One injected fault: its choice of nodes, its duration, and the actions that heal it. Confined to the fault's thread. */
+final class Fault implements Closeable {
+    private static final Duration BURST = Duration.ofMillis(400);
+
+    private final Deployment deployment;
+    private final RandomChoices random;
+    private final String name;
+    private final SimulatedNode focus;
+    private final Duration duration;
+    private final Deque<Closeable> healActions = new ArrayDeque<>();
+
+    /** @param focus the node that the fault prefers, which is a leader or has just changed its state */
+    Fault(Deployment deployment, RandomChoices random, String name, SimulatedNode focus, Duration duration) {
+        this.deployment = deployment;
+        this.random = random;
+        this.name = name;
+        this.focus = focus;
+        this.duration = duration;
+    }
+
+    Deployment deployment() {
+        return deployment;
+    }
+
+    RandomChoices random() {
+        return random;
+    }
+
+    SimulatedNode focus() {
+        return focus;
+    }
+
+    /** Returns the members of the focus node's shard group. */
+    List<SimulatedNode> group() {
+        return deployment.members(focus.group());
+    }
+
+    SimulatedNode drawVictim() {
+        return random.chance(0.55) ? focus : drawPeer();
+    }
+
+    /** Draws a node that communicates with the focus node: a member of its group, or the leader of another group. */
+    SimulatedNode drawPeer() {
+        List<SimulatedNode> others = deployment.members().stream().filter(node -> !node.equals(focus)).toList();
+        SimulatedNode peer = random.oneOf(others);
+        SimulatedNode leader = deployment.cluster().leader(peer.group());
+        return peer.group() != focus.group() && leader != null && random.chance(0.8) ? leader : peer;
+    }
+
+    /** Reserves a node or a disk until the fault heals. Returns false if it is in use. */
+    boolean tryReserve(Object resource) {
+        boolean reserved = deployment.tryReserve(resource);
+        if (reserved) {
+            onHeal(() -> deployment.release(resource));
+        }
+        return reserved;
+    }
+
+    /** Adds an action that heals the fault. The actions run in reverse order. */
+    void onHeal(Closeable action) {
+        healActions.push(action);
+    }
+
+    void trace(String description) {
+        deployment.simulator().trace("fault", name + ": " + description);
+    }
+
+    /** Keeps the fault in effect for its duration. The clients are busiest when it begins and when it heals. */
+    void hold(String description) throws InterruptedException {
+        trace(description + " for " + duration.toMillis() + " ms");
+        deployment.workloads().burst(BURST);
+        deployment.sleep(duration);
+        deployment.workloads().burst(BURST);
+        trace("heals");
+    }
+
+    @Override
+    public void close() throws IOException {
+        while (!healActions.isEmpty()) {
+            healActions.pop().close();
+        }
+    }
+}

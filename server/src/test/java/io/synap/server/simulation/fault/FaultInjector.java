@@ -1,0 +1,141 @@
+package io.synap.server.simulation.fault;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.lifecycle.ServerInternals;
+import io.synap.server.simulation.cluster.SimulatedNode;
+import io.synap.server.simulation.runtime.SimulatedHost;
+import io.synap.server.simulation.runtime.SimulatedProcess;
+import io.synap.server.simulation.runtime.Simulator;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides when faults begin. Confined to the simulation. Each fault runs on its own thread, and has one of two causes:
+ *
+ * <ul>
+ *   <li>An <em>episode</em> is a burst of requests, a few overlapping faults around a leader, and a calm period for recovery.
+ *   <li>A <em>trigger</em> is a server start, a role change or a migration step. The states that follow last only milliseconds, so
+ *       faults at random times would seldom hit them.
+ * </ul>
+ */
+public final class FaultInjector {
+    private static final int CONCURRENT_FAULTS_MAX = 4;
+
+    /** Faults cause elections, which trigger faults. This limit for each episode lets the cluster recover. */
+    private static final int TRIGGERED_FAULTS_MAX = 2;
+
+    private static final Duration BURST = Duration.ofMillis(500);
+    private static final Duration HEAL_TIMEOUT = Duration.ofMinutes(3);
+
+    private final Deployment deployment;
+    private final Simulator simulator;
+    private final SimulatedProcess process = SimulatedProcess.current();
+    private final RandomChoices random;
+    private final FaultProfile profile;
+    private final List<CountDownLatch> activeFaults = new ArrayList<>();
+    private int remainingTriggers;
+    private int count;
+
+    /** The injector must be created before the servers start. */
+    public FaultInjector(Deployment deployment) {
+        this.deployment = deployment;
+        this.simulator = deployment.simulator();
+        this.random = new RandomChoices(simulator.random("faults"));
+        this.profile = FaultProfile.draw(random);
+        deployment.cluster().onServerStarted((node, server) -> installTriggers(node, ServerInternals.node(server)));
+    }
+
+    /** Injects faults for the given time, and returns when all have healed. */
+    public void injectFor(Duration faultTime) throws InterruptedException {
+        simulator.trace("fault", profile.toString());
+        simulator.schedule(faultTime.toNanos(), deployment::endFaultPhase);
+        List<SimulatedHost> hosts = Deployment.hosts(deployment.cluster().nodes());
+        hosts.forEach(host -> host.setClockRate(1 + profile.clockDrift() * random.oneOf(List.of(-1, 0, 1))));
+        while (deployment.isFaultPhase()) {
+            deployment.sleep(random.millis(500, profile.calmMillisMax()));
+            runEpisode();
+        }
+        hosts.forEach(host -> host.setClockRate(1));
+        awaitHealed();
+    }
+
+    public int count() {
+        return count;
+    }
+
+    private void runEpisode() throws InterruptedException {
+        SimulatedNode member = random.oneOf(deployment.members());
+        // Most episodes wait for a running election, because a group without a leader executes no requests.
+        while (deployment.cluster().leader(member.group()) == null && random.chance(0.9)) {
+            deployment.sleep(BURST);
+        }
+        remainingTriggers = TRIGGERED_FAULTS_MAX;
+        deployment.workloads().burst(BURST);
+        deployment.sleep(random.millis(30, 300));
+        do {
+            inject(Objects.requireNonNullElse(deployment.cluster().leader(member.group()), member));
+            deployment.sleep(random.millis(5, 2_000));
+        } while (random.chance(profile.overlapChance()));
+        if (!random.chance(profile.overlapChance())) {
+            awaitHealed();
+        }
+    }
+
+    private void awaitHealed() throws InterruptedException {
+        for (CountDownLatch healed : List.copyOf(activeFaults)) {
+            if (!healed.await(HEAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                throw new AssertionError("a graceful shutdown or another fault has not ended within " + HEAL_TIMEOUT);
+            }
+        }
+    }
+
+    private void installTriggers(SimulatedNode node, DataNode data) {
+        trigger(node);
+        data.onRoleChange(() -> {
+            deployment.workloads().burst(BURST);
+            trigger(node);
+        });
+        for (int index : deployment.workloads().shardsInUse()) {
+            Shard shard = data.engine().shard(index);
+            ShardPlacement[] previous = {shard.placement()};
+            data.onRoleOrPlacementChange(index, () -> {
+                if (node.isLeader() && !shard.placement().equals(previous[0])) {
+                    trigger(node);
+                }
+                previous[0] = shard.placement();
+            });
+        }
+    }
+
+    private void trigger(SimulatedNode node) {
+        if (remainingTriggers > 0 && random.chance(profile.triggerChance())) {
+            remainingTriggers--;
+            Duration delay = random.chance(0.7) ? random.millis(0.05, 20) : random.millis(20, 1_000);
+            simulator.schedule(delay.toNanos(), () -> inject(node));
+        }
+    }
+
+    private void inject(SimulatedNode focus) {
+        if (!deployment.isFaultPhase() || activeFaults.size() == CONCURRENT_FAULTS_MAX) {
+            return;
+        }
+        FaultKind kind = random.oneOf(profile.kinds());
+        count++;
+        String name = "#" + count + " " + kind;
+        CountDownLatch healed = new CountDownLatch(1);
+        activeFaults.add(healed);
+        process.spawn(name, () -> {
+            try (Fault fault = new Fault(deployment, random, name, focus, profile.drawDuration(random))) {
+                kind.script(fault).run();
+            }
+            activeFaults.remove(healed);
+            healed.countDown();
+        });
+    }
+}

@@ -1,0 +1,188 @@
+package io.synap.server.simulation.fault;
+
+import io.synap.server.simulation.cluster.SimulatedNode;
+import io.synap.server.simulation.network.Ports;
+import io.synap.server.simulation.network.SimulatedNetwork;
+import io.synap.server.simulation.runtime.SimulatedHost;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.IntPredicate;
+
+/** The scripts of network faults. Clients still reach both sides of a partition. Confined to the fault's thread. */
+final class NetworkFaults {
+    /** Selects connections by their server port. Shard group RPCs use the Raft port. */
+    private enum Traffic implements IntPredicate {
+        ALL, RAFT, HTTP, RESP, HTTP_AND_RESP;
+
+        @Override
+        public boolean test(int port) {
+            return switch (this) {
+                case ALL -> true;
+                case RAFT -> port == Ports.RAFT;
+                case HTTP -> port == Ports.HTTP;
+                case RESP -> port == Ports.RESP;
+                case HTTP_AND_RESP -> port == Ports.HTTP || port == Ports.RESP;
+            };
+        }
+    }
+
+    private enum Direction { BOTH, OUTBOUND, INBOUND }
+
+    private final Fault fault;
+    private final Deployment deployment;
+    private final SimulatedNetwork network;
+    private final RandomChoices random;
+
+    NetworkFaults(Fault fault) {
+        this.fault = fault;
+        this.deployment = fault.deployment();
+        this.network = deployment.network();
+        this.random = fault.random();
+    }
+
+    void delay() throws InterruptedException {
+        SimulatedNode victim = fault.drawVictim();
+        Duration max = random.millis(5, 1_500);
+        Direction direction = drawDirection();
+        applyToLinks(List.of(victim), allExcept(List.of(victim)), direction, (from, to) -> network.delay(from, to, max));
+        fault.hold("the packets of " + victim + " (" + direction + ") take up to " + max.toMillis() + " ms");
+    }
+
+    void loseLink() throws InterruptedException {
+        block(List.of(fault.focus()), List.of(fault.drawPeer()), drawDirection(), drawTraffic());
+    }
+
+    void isolate() throws InterruptedException {
+        SimulatedNode victim = fault.drawVictim();
+        // The only member of a group keeps serving its own clients.
+        if (deployment.members(victim.group()).size() > 1) {
+            fault.onHeal(deployment.workloads().memberCutOff(victim.host()));
+        }
+        block(List.of(victim), allExcept(List.of(victim)), Direction.BOTH, Traffic.ALL);
+    }
+
+    /** Separates a shard group, or the focus node with some others, from the rest. */
+    void partition() throws InterruptedException {
+        List<SimulatedNode> members = deployment.members();
+        List<SimulatedNode> side = fault.group().size() < members.size() && random.chance(0.5)
+                ? fault.group()
+                : members.stream().filter(node -> node.equals(fault.focus()) || random.chance(0.2)).toList();
+        block(side, allExcept(side), drawDirection(), random.chance(0.5) ? Traffic.ALL : drawTraffic());
+    }
+
+    /** Withholds Raft entries from one node, while it can still forward requests and ask for read fences. */
+    void delayReplication() throws InterruptedException {
+        block(List.of(fault.focus()), List.of(fault.drawPeer()), Direction.OUTBOUND, Traffic.RAFT);
+    }
+
+    /**
+     * Makes a running node appear dead: its peers see resets and refused connections, and the node sees nothing. The followers of a
+     * leader then start an early election while its lease is valid.
+     */
+    void rejectConnections() throws InterruptedException {
+        SimulatedHost victim = fault.focus().host();
+        Traffic traffic = random.chance(0.6) ? Traffic.ALL : Traffic.RAFT;
+        for (SimulatedHost peer : Deployment.hosts(allExcept(List.of(fault.focus())))) {
+            fault.onHeal(network.refuse(peer, victim, traffic));
+            fault.onHeal(network.refuse(victim, peer, traffic));
+            fault.onHeal(network.resetOneSide(peer, victim, traffic));
+        }
+        fault.hold("a firewall rejects " + traffic + " connections of " + victim.name());
+    }
+
+    void resetConnections() throws IOException, InterruptedException {
+        SimulatedHost peer = fault.drawPeer().host();
+        SimulatedHost focus = fault.focus().host();
+        Traffic traffic = drawTraffic();
+        do {
+            try (Closeable _ = blockEitherDirection(peer, focus, traffic)) {
+                deployment.sleep(random.millis(1, 300));
+                fault.trace(traffic + " connections between " + peer.name() + " and " + focus.name() + " are reset");
+                network.resetConnections(peer, focus, traffic);
+            }
+            deployment.sleep(random.millis(1, 300));
+        } while (random.chance(0.5));
+    }
+
+    void stallConnections() throws InterruptedException {
+        SimulatedNode peer = fault.drawPeer();
+        Traffic traffic = drawTraffic();
+        fault.onHeal(network.stallConnections(peer.host(), fault.focus().host(), traffic));
+        fault.hold("the open " + traffic + " connections between " + peer + " and " + fault.focus() + " hang");
+    }
+
+    /** Makes a node give up its connections, and delivers their requests after it has repeated them on other connections. */
+    void deliverLate() throws IOException, InterruptedException {
+        SimulatedNode peer = fault.drawPeer();
+        boolean reversed = random.chance(peer.isLeader() ? 0.5 : 0.1);
+        SimulatedNode sender = reversed ? fault.focus() : peer;
+        SimulatedNode receiver = reversed ? peer : fault.focus();
+        resetSenders(List.of(sender.host()), receiver.host(), drawTraffic());
+    }
+
+    void loseClientLinks() throws IOException, InterruptedException {
+        SimulatedHost server = fault.drawVictim().host();
+        List<SimulatedHost> allClients = deployment.workloads().clientHosts();
+        List<SimulatedHost> clients = random.chance(0.5) ? allClients : List.of(random.oneOf(allClients));
+        if (random.chance(0.6)) {
+            resetSenders(clients, server, Traffic.ALL);
+        } else {
+            clients.forEach(client -> fault.onHeal(blockEitherDirection(client, server, Traffic.ALL)));
+            fault.hold("one direction between " + names(clients) + " and " + server.name() + " is blocked");
+        }
+    }
+
+    /** Blocks the links briefly before the reset, so that requests or replies are in flight. */
+    private void resetSenders(List<SimulatedHost> senders, SimulatedHost receiver, Traffic traffic) throws IOException, InterruptedException {
+        fault.trace(traffic + " traffic between " + names(senders) + " and " + receiver.name() + " queues up");
+        List<Closeable> blocks = senders.stream().map(sender -> blockEitherDirection(sender, receiver, traffic)).toList();
+        deployment.sleep(random.millis(20, 600));
+        senders.forEach(sender -> fault.onHeal(network.resetOneSide(sender, receiver, traffic)));
+        for (Closeable block : blocks) {
+            block.close();
+        }
+        fault.hold("only " + names(senders) + " see a reset, and their data stays in flight");
+    }
+
+    private Closeable blockEitherDirection(SimulatedHost sender, SimulatedHost receiver, Traffic traffic) {
+        return random.chance(0.65) ? network.block(sender, receiver, traffic) : network.block(receiver, sender, traffic);
+    }
+
+    private void block(List<SimulatedNode> side, List<SimulatedNode> others, Direction direction, Traffic traffic) throws InterruptedException {
+        applyToLinks(side, others, direction, (from, to) -> network.block(from, to, traffic));
+        fault.hold(traffic + " traffic of " + side + " (" + direction + ") with " + others + " is blocked");
+    }
+
+    private void applyToLinks(List<SimulatedNode> side, List<SimulatedNode> others, Direction direction, BiFunction<SimulatedHost, SimulatedHost, Closeable> linkFault) {
+        for (SimulatedNode node : side) {
+            for (SimulatedNode other : others) {
+                if (direction != Direction.INBOUND) {
+                    fault.onHeal(linkFault.apply(node.host(), other.host()));
+                }
+                if (direction != Direction.OUTBOUND) {
+                    fault.onHeal(linkFault.apply(other.host(), node.host()));
+                }
+            }
+        }
+    }
+
+    /** The result includes the nodes that may join during the fault. */
+    private List<SimulatedNode> allExcept(List<SimulatedNode> excluded) {
+        return deployment.cluster().nodes().stream().filter(node -> !excluded.contains(node)).toList();
+    }
+
+    private Direction drawDirection() {
+        return random.oneOf(List.of(Direction.values()));
+    }
+
+    private Traffic drawTraffic() {
+        return random.chance(0.2) ? Traffic.ALL : random.oneOf(List.of(Traffic.values()));
+    }
+
+    private static List<String> names(List<SimulatedHost> hosts) {
+        return hosts.stream().map(SimulatedHost::name).toList();
+    }
+}
