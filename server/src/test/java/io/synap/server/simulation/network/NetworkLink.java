@@ -12,13 +12,13 @@ final class NetworkLink {
 
     private static final int SLOW_SEGMENT_FACTOR = 20;
 
-private record Delay(long maxNanos, IntPredicate serverPorts) {}
+    private record Delay(long maxNanos, IntPredicate serverPorts) {}
 
     private final RandomGenerator random;
     private final long minLatencyNanos;
     private final List<IntPredicate> blockedPorts = new ArrayList<>();
     private final List<IntPredicate> refusedPorts = new ArrayList<>();
-private final List<Delay> delays = new ArrayList<>();
+    private final List<Delay> delays = new ArrayList<>();
 
     NetworkLink(RandomGenerator random, long minLatencyNanos) {
         this.random = random;
@@ -26,13 +26,17 @@ private final List<Delay> delays = new ArrayList<>();
     }
 
     long nextLatencyNanos(int serverPort) {
-long maxDelayNanos = 0;
-for (Delay delay : delays) { maxDelayNanos += delay.serverPorts().test(serverPort) ? delay.maxNanos() : 0; }
+        long maxDelayNanos = 0;
+        for (Delay delay : delays) {
+            maxDelayNanos += delay.serverPorts().test(serverPort) ? delay.maxNanos() : 0;
+        }
         int factor = random.nextInt(SLOW_SEGMENT_ODDS) == 0 ? SLOW_SEGMENT_FACTOR : 1;
         return minLatencyNanos + random.nextLong(factor * minLatencyNanos + maxDelayNanos);
     }
 
-boolean isRefused(int serverPort) { return refusedPorts.stream().anyMatch(ports -> ports.test(serverPort)); }
+    boolean isRefused(int serverPort) {
+        return refusedPorts.stream().anyMatch(ports -> ports.test(serverPort));
+    }
 
     boolean isBlocked(int serverPort) {
         for (IntPredicate ports : blockedPorts) {
@@ -51,10 +55,14 @@ boolean isRefused(int serverPort) { return refusedPorts.stream().anyMatch(ports 
 
     /** Returns the action that ends the fault. */
     Runnable delay(long maxNanos, IntPredicate serverPorts) {
-Delay delay = new Delay(maxNanos, serverPorts); delays.add(delay); return () -> delays.remove(delay);
-}
+        Delay delay = new Delay(maxNanos, serverPorts);
+        delays.add(delay);
+        return () -> delays.remove(delay);
+    }
 
-/** Returns the action that ends the fault. */
-Runnable refuse(IntPredicate serverPorts) { refusedPorts.add(serverPorts); return () -> refusedPorts.remove(serverPorts);
+    /** Returns the action that ends the fault. */
+    Runnable refuse(IntPredicate serverPorts) {
+        refusedPorts.add(serverPorts);
+        return () -> refusedPorts.remove(serverPorts);
     }
 }

@@ -1,6 +1,5 @@
 package io.synap.server.simulation.network;
 
-
 /** The ports on which every simulated node listens. Stateless. */
 public final class Ports {
     public static final int HTTP = 15500;

@@ -72,7 +72,7 @@ public final class SimulatedNetwork {
         this.random = simulator.random("network");
     }
 
-    /** Each channel belongs to the process that creates it. The JVM must run no other Vert.x transport. */
+    /** Each channel belongs to the process that creates it. This replaces static state of Vert.x in the JVM. */
     public Transport vertxTransport() {
         if (transport == null) {
             VertxStaticState.reset();
@@ -83,7 +83,8 @@ public final class SimulatedNetwork {
 
     /** Connects the current process, and blocks until the handshake ends. */
     public SimulatedSocket connect(String address, int port, Duration timeout) throws IOException {
-        SimulatedSocket socket = new SimulatedSocket(simulator, startConnect(SimulatedProcess.current(), address, port));
+        SimulatedSocket socket =
+                new SimulatedSocket(simulator, startConnect(SimulatedProcess.current(), address, port));
         socket.awaitConnected(timeout);
         return socket;
     }
@@ -117,10 +118,14 @@ public final class SimulatedNetwork {
         return new Handle(List.of(stack(from).linkTo(stack(to)).block(serverPorts)));
     }
 
-/** Refuses new connections, as a firewall that rejects them does. */
-public Handle refuse(SimulatedHost from, SimulatedHost to, IntPredicate serverPorts) { return new Handle(List.of(stack(from).linkTo(stack(to)).refuse(serverPorts))); }
+    /** Refuses new connections, as a firewall that rejects them does. */
+    public Handle refuse(SimulatedHost from, SimulatedHost to, IntPredicate serverPorts) {
+        return new Handle(List.of(stack(from).linkTo(stack(to)).refuse(serverPorts)));
+    }
 
-public Handle delay(SimulatedHost from, SimulatedHost to, Duration max) { return delay(from, to, max, _ -> true); }
+    public Handle delay(SimulatedHost from, SimulatedHost to, Duration max) {
+        return delay(from, to, max, _ -> true);
+    }
 
     /** Adds a random delay to each segment in one direction. A connection keeps its order. */
     public Handle delay(SimulatedHost from, SimulatedHost to, Duration max, IntPredicate serverPorts) {
@@ -145,7 +150,8 @@ public Handle delay(SimulatedHost from, SimulatedHost to, Duration max) { return
      * that was in flight, and then the reset.
      */
     public Handle resetOneSide(SimulatedHost a, SimulatedHost b, IntPredicate serverPorts) {
-        return new Handle(endpoints(a, b, serverPorts).map(TcpEndpoint::resetLocally).toList());
+        return new Handle(
+                endpoints(a, b, serverPorts).map(TcpEndpoint::resetLocally).toList());
     }
 
     /** Ends the retransmission backoff of all connections, which can otherwise outlast a partition by two minutes. */
@@ -155,7 +161,10 @@ public Handle delay(SimulatedHost from, SimulatedHost to, Duration max) { return
 
     /** Describes each end of a connection that has neither failed nor been closed, as "local -> remote (state)". */
     public List<String> openConnections() {
-        return endpoints().filter(TcpEndpoint::isEstablished).map(TcpEndpoint::toString).toList();
+        return endpoints()
+                .filter(TcpEndpoint::isEstablished)
+                .map(TcpEndpoint::toString)
+                .toList();
     }
 
     TcpEndpoint startConnect(SimulatedProcess process, String address, int port) {
@@ -186,7 +195,8 @@ public Handle delay(SimulatedHost from, SimulatedHost to, Duration max) { return
     private Stream<TcpEndpoint> endpoints(SimulatedHost local, SimulatedHost remote, IntPredicate serverPorts) {
         InetAddress remoteAddress = stack(remote).address;
         return stack(local).endpoints().stream()
-                .filter(endpoint -> remoteAddress.equals(endpoint.remoteAddress().getAddress()))
+                .filter(endpoint ->
+                        remoteAddress.equals(endpoint.remoteAddress().getAddress()))
                 .filter(endpoint -> serverPorts.test(endpoint.serverPort()));
     }
 }

@@ -1,5 +1,8 @@
 package io.synap.server.simulation.network;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.synap.server.simulation.runtime.SimulatedProcess;
 import io.synap.server.simulation.runtime.Simulator;
 import io.synap.server.simulation.runtime.Trace;
@@ -12,8 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Tests the TCP model with simulator events alone, which need no agent. */
 class SimulatedNetworkTest {
@@ -21,8 +22,10 @@ class SimulatedNetworkTest {
 
     private final Simulator simulator = new Simulator(1, new Trace());
     private final SimulatedNetwork network = new SimulatedNetwork(simulator);
-    private final SimulatedProcess client = simulator.addHost("client", "10.0.0.1").startProcess();
-    private final SimulatedProcess server = simulator.addHost("server", "10.0.0.2").startProcess();
+    private final SimulatedProcess client =
+            simulator.addHost("client", "10.0.0.1").startProcess();
+    private final SimulatedProcess server =
+            simulator.addHost("server", "10.0.0.2").startProcess();
     private final List<Object> events = new ArrayList<>();
     private final List<TcpEndpoint> accepted = new ArrayList<>();
 
@@ -140,7 +143,8 @@ class SimulatedNetworkTest {
     }
 
     private MessageConnection open() {
-        CompletableFuture<MessageConnection> opening = network.open(client, server.host().address(), Ports.RAFT);
+        CompletableFuture<MessageConnection> opening =
+                network.open(client, server.host().address(), Ports.RAFT);
         simulator.runUntilIdle();
         assertThat(opening).isDone();
         MessageConnection connection = opening.join();

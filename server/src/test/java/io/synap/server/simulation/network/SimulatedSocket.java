@@ -55,8 +55,10 @@ public final class SimulatedSocket implements Closeable {
         readTimeout = timeout;
     }
 
-/** Sends a TCP keep-alive probe. If the peer has lost the connection, a reset follows. */
-public void sendKeepAlive() { endpoint.sendKeepAlive(); }
+    /** Sends a TCP keep-alive probe. If the peer has lost the connection, a reset follows. */
+    public void sendKeepAlive() {
+        endpoint.sendKeepAlive();
+    }
 
     public void shutdownOutput() {
         endpoint.shutdownOutput();

@@ -72,7 +72,10 @@ final class SimulatedSocketChannel extends SimulatedChannel implements DuplexCha
 
     @Override
     boolean hasInput() {
-        return isActive() && !inputShutdown && endpoint != null && (endpoint.readableBytes() > 0 || endpoint.isInputEnded());
+        return isActive()
+                && !inputShutdown
+                && endpoint != null
+                && (endpoint.readableBytes() > 0 || endpoint.isInputEnded());
     }
 
     private void finishConnect(TcpEndpoint socket, ChannelPromise promise) {
@@ -103,7 +106,8 @@ final class SimulatedSocketChannel extends SimulatedChannel implements DuplexCha
                     return;
                 }
                 readPending = config().isAutoRead();
-                pipeline().fireChannelRead(alloc().directBuffer(bytes.position()).writeBytes(bytes.flip()));
+                pipeline()
+                        .fireChannelRead(alloc().directBuffer(bytes.position()).writeBytes(bytes.flip()));
             } while (hasInput() && (config().isAutoRead() || socket.isInputEnded()));
             pipeline().fireChannelReadComplete();
         } catch (SocketException e) {
@@ -128,7 +132,8 @@ final class SimulatedSocketChannel extends SimulatedChannel implements DuplexCha
         if (message instanceof ByteBuf) {
             return message;
         }
-        throw new UnsupportedOperationException("unsupported message type: " + message.getClass().getName());
+        throw new UnsupportedOperationException(
+                "unsupported message type: " + message.getClass().getName());
     }
 
     @Override
@@ -272,7 +277,8 @@ final class SimulatedSocketChannel extends SimulatedChannel implements DuplexCha
                 return;
             }
             InetSocketAddress target = (InetSocketAddress) remote;
-            endpoint = transport.network.startConnect(process, target.getAddress().getHostAddress(), target.getPort());
+            endpoint =
+                    transport.network.startConnect(process, target.getAddress().getHostAddress(), target.getPort());
             endpoint.onReady(SimulatedSocketChannel.this::markReady);
             connectPromise = promise;
             markReady();

@@ -48,9 +48,20 @@ final class TcpEndpoint {
     private static final String TIMED_OUT = "Connection timed out";
     private static final String SOCKET_CLOSED = "Socket closed";
 
-    private enum State { CLOSED, CONNECTING, ESTABLISHED, ORPHANED }
+    private enum State {
+        CLOSED,
+        CONNECTING,
+        ESTABLISHED,
+        ORPHANED
+    }
 
-    private enum Control { SYN, SYN_ACK, ACK, FIN, RST }
+    private enum Control {
+        SYN,
+        SYN_ACK,
+        ACK,
+        FIN,
+        RST
+    }
 
     /** The payload is a {@link Control}, a {@link ByteBuffer}, or a message, which has a size of 0. */
     private record Segment(Object payload, int bytes, long arrivalNanos) {}
@@ -221,13 +232,15 @@ final class TcpEndpoint {
         return inbound.remove();
     }
 
-/** Sends one probe, which a peer that no longer knows the connection answers with an RST. */
-void sendKeepAlive() {
-if (isEstablished() && reachesPeer() && peer.reachesPeer()) {
-lastReceivedNanos = simulator.now();
-if (peer.state == State.CLOSED) { peer.sendReset(); }
-}
-}
+    /** Sends one probe, which a peer that no longer knows the connection answers with an RST. */
+    void sendKeepAlive() {
+        if (isEstablished() && reachesPeer() && peer.reachesPeer()) {
+            lastReceivedNanos = simulator.now();
+            if (peer.state == State.CLOSED) {
+                peer.sendReset();
+            }
+        }
+    }
 
     void shutdownOutput() {
         if (isEstablished() && !outputShutdown) {
@@ -301,8 +314,14 @@ if (peer.state == State.CLOSED) { peer.sendReset(); }
     @Override
     public String toString() {
         return "%s:%d -> %s:%d (peer %s, %d bytes unsent, %d unread)"
-                .formatted(address.getHostString(), address.getPort(), peer.address.getHostString(),
-                        peer.address.getPort(), peer.state, outboundBytes, inboundBytes);
+                .formatted(
+                        address.getHostString(),
+                        address.getPort(),
+                        peer.address.getHostString(),
+                        peer.address.getPort(),
+                        peer.state,
+                        outboundBytes,
+                        inboundBytes);
     }
 
     private void checkError() throws SocketException {
@@ -342,7 +361,10 @@ if (peer.state == State.CLOSED) { peer.sendReset(); }
 
     private void transmit() {
         transmitTimer = null;
-if (outbound.getFirst().payload() == Control.SYN && link.isRefused(serverPort)) { reset(); return; }
+        if (outbound.getFirst().payload() == Control.SYN && link.isRefused(serverPort)) {
+            reset();
+            return;
+        }
         // An RST is never retransmitted, so the segment that causes it is repeated until the RST can return.
         if (!reachesPeer() || (peer.state == State.CLOSED && !peer.reachesPeer())) {
             backOff();
@@ -387,9 +409,9 @@ if (outbound.getFirst().payload() == Control.SYN && link.isRefused(serverPort)) 
     private void receive(Segment segment) {
         lastReceivedNanos = simulator.now();
         if (reachesPeer()) {
-// The acknowledgement restarts the idle time of the sender too.
-peer.lastReceivedNanos = lastReceivedNanos;
-}
+            // The acknowledgement restarts the idle time of the sender too.
+            peer.lastReceivedNanos = lastReceivedNanos;
+        }
         if (segment.payload() instanceof Control control) {
             switch (control) {
                 case SYN -> receiveSyn();
@@ -454,9 +476,9 @@ peer.lastReceivedNanos = lastReceivedNanos;
         } else if (idleNanos >= timeouts.keepAliveLimitNanos()) {
             drop(TIMED_OUT);
             sendReset();
-} else {
-keepAliveTimer = simulator.schedule(timeouts.probeIntervalNanos(), this::keepAlive);
-sendKeepAlive();
+        } else {
+            keepAliveTimer = simulator.schedule(timeouts.probeIntervalNanos(), this::keepAlive);
+            sendKeepAlive();
         }
     }
 

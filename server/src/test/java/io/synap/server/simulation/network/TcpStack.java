@@ -76,7 +76,8 @@ final class TcpStack {
         return () -> listeners.remove(port, listener);
     }
 
-    @Nullable Listener listener(int port) {
+    @Nullable
+    Listener listener(int port) {
         return listeners.get(port);
     }
 

@@ -16,10 +16,11 @@ final class VertxStaticState {
             // The hashes of deployment IDs decide the order in which verticles stop.
             ((AtomicLong) field(DefaultDeploymentManager.class, "nextId").get(null)).set(0);
             // A running cleaner would close clients at times that the garbage collector chooses.
-            field(CleanerProvider.class, "cleaner").set(CleanerProvider.INSTANCE, Cleaner.create(_ -> new Thread("unused") {
-                @Override
-                public void start() {}
-            }));
+            field(CleanerProvider.class, "cleaner")
+                    .set(CleanerProvider.INSTANCE, Cleaner.create(_ -> new Thread("unused") {
+                        @Override
+                        public void start() {}
+                    }));
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("this version of Vert.x has other static fields", e);
         }
