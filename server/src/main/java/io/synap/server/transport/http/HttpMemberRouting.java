@@ -20,6 +20,7 @@ import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -45,9 +46,15 @@ record HttpMemberRouting(DataNode node) {
             return false;
         }
         HttpRoute route = exchange.route().select(exchange);
+        return servesLocally(route.spec(), route.media(), exchange.isWebSocketUpgrade);
+    }
+
+    /** Returns whether a follower serves a route with this command and these response types after a read fence. */
+    boolean servesLocally(CommandSpec command, List<String> mediaTypes, boolean isWebSocketUpgrade) {
         boolean subscribes =
-                route.spec().has(CommandTrait.ON_MEMBER) && route.media().contains(HeaderNames.EVENT_STREAM.toString());
-        return exchange.isWebSocketUpgrade || subscribes || LeaderForwardingPolicy.isMemberRead(node, route.spec());
+                command.has(CommandTrait.ON_MEMBER) && mediaTypes.contains(HeaderNames.EVENT_STREAM.toString());
+        return LeaderForwardingPolicy.servesOwnClients(node)
+                && (isWebSocketUpgrade || subscribes || LeaderForwardingPolicy.isMemberRead(node, command));
     }
 
     /**
@@ -68,7 +75,7 @@ record HttpMemberRouting(DataNode node) {
      */
     boolean prepareRetry(HttpServerExchange exchange) {
         if (!HttpLeaderForwarder.shouldForwardBody(exchange.request())) {
-            return isRead(exchange.route().spec());
+            return mayRetry(exchange.route().spec(), /* isNumbered= */ false);
         }
         if (!buffersBody(exchange) || exchange.body().length == 0) {
             return false;
@@ -78,7 +85,7 @@ record HttpMemberRouting(DataNode node) {
             // The leader deduplicates a request that has an idempotency session, so resending it is safe.
             exchange.isRetry = CommandEnvelope.session(envelope) != null;
             CommandRegistry.Entry command = commandOf(exchange, envelope);
-            return exchange.isRetry || (command != null && isRead(command.spec()));
+            return mayRetry(command == null ? null : command.spec(), exchange.isRetry);
         } catch (SynapException e) {
             // Safe to retry: no leader executes a malformed request, and the next leader reports the error.
             return true;
@@ -129,8 +136,8 @@ record HttpMemberRouting(DataNode node) {
         return exchange.dispatcher.commands().registry().find(envelope.text("command"));
     }
 
-    private static boolean isRead(CommandSpec command) {
-        return command.has(RedisCommandFlag.READONLY) && !command.mayWrite();
+    static boolean mayRetry(@Nullable CommandSpec command, boolean isNumbered) {
+        return isNumbered || (command != null && command.has(RedisCommandFlag.READONLY) && !command.mayWrite());
     }
 
     /** Returns whether this error would wrongly imply that the first attempt of a retried write was not executed. */

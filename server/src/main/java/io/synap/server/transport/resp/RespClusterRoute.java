@@ -2,18 +2,17 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
 import io.synap.protocol.resp.RespText;
-import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.transport.resp.RespRequestRouting.Kind;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import io.synap.server.transport.resp.relay.BlockingTimeoutRewriter;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
@@ -53,23 +52,6 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         DISPATCH,
         FORWARDED,
         WAIT
-    }
-
-    /** The classes of requests that are routed differently. */
-    private enum Kind {
-        SUBSCRIBE,
-        /** A command that needs neither data nor a leader. */
-        UNFENCED,
-        RESET,
-        /** A command about this node, such as INFO or CLIENT LIST; see {@link RespCommandEntry#isNodeLocal}. */
-        NODE,
-        /** A read of a Redis Cluster client, which gets a redirect or stale data. */
-        CLUSTER_READ,
-        /** Any other command of a Redis Cluster client that does not open an upstream. */
-        CLUSTER_OTHER,
-        BLOCKING_READ,
-        READ,
-        OTHER
     }
 
     /**
@@ -300,35 +282,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     private Kind classify(@Nullable RespCommandEntry command, RespArguments arguments) {
-        if (command == null || !command.acceptsArgumentCount(arguments.count()) || client.transaction() != null) {
+        if (command == null) {
             return Kind.OTHER;
         }
-        Kind kind = switch (command.lowerName()) {
-            case "subscribe", "psubscribe", "ssubscribe" -> Kind.SUBSCRIBE;
-            case "unsubscribe", "punsubscribe", "sunsubscribe" -> Kind.UNFENCED;
-            case "reset" -> Kind.RESET;
-            default -> client.isSubscriberMode() ? Kind.UNFENCED : Kind.OTHER;
-        };
-        if (kind != Kind.OTHER) {
-            return kind == Kind.RESET || hasMemberLinks() ? kind : Kind.OTHER;
-        }
-        if (command.isNodeLocal(arguments)) {
-            return unblocksOnLeader(command, arguments) ? Kind.OTHER : Kind.NODE;
-        }
-        if (client.isClusterAware()) {
-            if (command.spec().has(RedisCommandFlag.PUBSUB)
-                    || command.lowerName().equals("ping")) {
-                return Kind.OTHER;
-            }
-            return command.spec().has(RedisCommandFlag.READONLY) ? Kind.CLUSTER_READ : Kind.CLUSTER_OTHER;
-        }
-        if (!hasMemberLinks()) {
-            return Kind.OTHER;
-        }
-        if (command.isBlockingRead(arguments)) {
-            return Kind.BLOCKING_READ;
-        }
-        return LeaderForwardingPolicy.isMemberRead(node, command.spec()) ? Kind.READ : Kind.OTHER;
+        Kind kind = RespRequestRouting.classify(node, client, command, arguments);
+        return kind == Kind.NODE && unblocksOnLeader(command, arguments) ? Kind.OTHER : kind;
     }
 
     /**

@@ -6,7 +6,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
-import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -329,7 +328,7 @@ final class RespCommandDispatcher {
                 || !command.acceptsArgumentCount(arguments.count())
                 || !client.identity().isValid()
                 || client.runsOnNonLeader()
-                || !(needsLeader(client, command, arguments)
+                || !(RespRequestRouting.needsLeader(node, client, command, arguments)
                         || connection.route().needsUpstream(command, arguments))) {
             return false;
         }
@@ -372,20 +371,8 @@ final class RespCommandDispatcher {
                 refusal == ErrorCode.STARTING && connection.loop().shared().isSteppingDown();
         return isLeadershipTransfer
                 || (isRoleChangeError(refusal)
-                        && (client.runsOnNonLeader() || needsLeader(client, command, arguments)));
-    }
-
-    /**
-     * Returns whether a follower must not execute the command. Besides data commands, that covers MULTI, CLIENT
-     * TRACKING ON, WAIT and the ACL user commands.
-     */
-    private boolean needsLeader(RespClientState client, RespCommandEntry command, RespArguments arguments) {
-        if (command.lowerName().equals("multi") || command.turnsTrackingOn(arguments) || command.awaitsReplicas()) {
-            return !client.isClusterAware() && LeaderForwardingPolicy.forwards(node, client);
-        }
-        return command.isAclUserCommand(arguments)
-                ? LeaderForwardingPolicy.forwards(node, client)
-                : LeaderForwardingPolicy.mustForward(node, command.spec(), client);
+                        && (client.runsOnNonLeader()
+                                || RespRequestRouting.needsLeader(node, client, command, arguments)));
     }
 
     /** Throws if the number of arguments is wrong, or if the client may not execute the command. */

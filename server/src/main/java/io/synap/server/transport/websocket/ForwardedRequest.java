@@ -135,10 +135,13 @@ final class ForwardedRequest {
             boolean isSequenced = request.call.hasSequenceNumber();
             boolean mayBeReordered = (shardMask & (isSequenced ? laterUnsequencedWriteShards : laterWriteShards)) != 0
                     && !request.call.mayWait();
-            boolean safe = request.isAboutSubscription()
-                    || request.isLeasedReceive()
-                    || ((isSequenced || request.isIdempotent()) && !mayBeReordered);
-            if (!safe || request.call.failoverRetries() >= RETRIES_MAX) {
+            boolean isRecoverable = request.isAboutSubscription() || request.isLeasedReceive();
+            if (!mayRetry(
+                    request.call.command(),
+                    isRecoverable,
+                    isSequenced,
+                    mayBeReordered,
+                    request.call.failoverRetries())) {
                 nonRetryable.add(request);
             }
             if (writes(request.call)) {
@@ -168,9 +171,14 @@ final class ForwardedRequest {
                         .anyMatch(field -> field.name().equals(DeliveryFields.NO_ACK.name()));
     }
 
-    private boolean isIdempotent() {
-        CommandSpec command = call.command();
-        return command != null && command.retrySafety() == RetrySafety.FREELY;
+    static boolean mayRetry(
+            @Nullable CommandSpec command,
+            boolean isRecoverable,
+            boolean isSequenced,
+            boolean mayBeReordered,
+            int retries) {
+        boolean isIdempotent = command != null && command.retrySafety() == RetrySafety.FREELY;
+        return (isRecoverable || ((isSequenced || isIdempotent) && !mayBeReordered)) && retries < RETRIES_MAX;
     }
 
     /** Returns the mask of the shards that the arguments name, or -1 (all shards) if they are unknown. */

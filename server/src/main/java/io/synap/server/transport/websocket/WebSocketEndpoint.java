@@ -3,7 +3,6 @@ package io.synap.server.transport.websocket;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.synap.protocol.command.CommandRoute;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
@@ -14,6 +13,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.ReplyFlushQueue;
 import io.synap.server.core.topology.LeaderTracker;
@@ -240,9 +240,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return loop.node().isNonLeaderMember() && servesOwnClients();
     }
 
-    /** Returns whether a follower may serve this read itself. */
-    boolean canFollowerServeRead(CommandSpec command) {
-        return LeaderForwardingPolicy.isMemberRead(loop.node(), command);
+    DataNode node() {
+        return loop.node();
     }
 
     /** Returns the leader if it is this node, or if this follower is connected to it; otherwise null. */

@@ -7,8 +7,10 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.RequestCancellation;
 import io.synap.server.core.dispatch.RequestRoute;
+import io.synap.server.core.node.DataNode;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -44,16 +46,25 @@ final class WebSocketRequestRouting {
                     ? RequestRoute.FORWARDED
                     : RequestRoute.UNROUTED;
         }
+        RequestRoute route =
+                routeOnFollower(endpoint.node(), command, call.identity().isValid());
+        // A read follows the earlier requests that it must not overtake to the leader.
+        boolean isBehindForwarded = route == RequestRoute.FENCED
+                && !command.has(CommandTrait.ON_MEMBER)
+                && pipeline.hasForwardedBefore(call.requestNumber(), earlier -> earlier.mustPrecede(command));
+        return isBehindForwarded ? RequestRoute.FORWARDED : route;
+    }
+
+    /** Routes a request on a follower, without regard to the earlier requests of its connection. */
+    static RequestRoute routeOnFollower(DataNode node, CommandSpec command, boolean isAuthenticated) {
         if (command.has(CommandTrait.ON_MEMBER)) {
             return RequestRoute.FENCED;
         }
-        boolean isUnauthenticated = !call.identity().isValid() && !command.has(RedisCommandFlag.NO_AUTH);
+        boolean isUnauthenticated = !isAuthenticated && !command.has(RedisCommandFlag.NO_AUTH);
         if (isUnauthenticated || command.family() == CommandFamily.CONNECTION) {
             return RequestRoute.LOCAL;
         }
-        boolean readsLocally = endpoint.canFollowerServeRead(command)
-                && !pipeline.hasForwardedBefore(call.requestNumber(), earlier -> earlier.mustPrecede(command));
-        return readsLocally ? RequestRoute.FENCED : RequestRoute.FORWARDED;
+        return LeaderForwardingPolicy.isMemberRead(node, command) ? RequestRoute.FENCED : RequestRoute.FORWARDED;
     }
 
     /**

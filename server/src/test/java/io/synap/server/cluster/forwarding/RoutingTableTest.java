@@ -1,0 +1,173 @@
+package io.synap.server.cluster.forwarding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.node.DataMemoryBudget;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.transport.http.HttpRoutingProbe;
+import io.synap.server.transport.resp.RespRoutingProbe;
+import io.synap.server.transport.websocket.WebSocketRoutingProbe;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Compares the routing and retry decisions for every descriptor, role and transport with a committed table. */
+final class RoutingTableTest {
+    private static final Path TABLE = Path.of("src/test/resources/routing-table.txt");
+    private static final String LEGEND = """
+        Where each command runs, and whether a member retries it after losing the leader. RoutingTableTest generates this file.
+        Commands with the same decisions share a block. Its rows are kinds of sessions, and its columns are roles:
+
+        single     a server outside a cluster        leader     the Raft leader, with cluster.reads=member
+        follower   with cluster.reads=leader         reader     a follower with cluster.reads=member
+        isolated   a reader without leader contact   loading    a reader that is loading its data
+        unlinked   a reader without member links
+
+        "-" is unrouted: the command runs here if the role allows it. See RequestRoute for the other routes.
+        A RESP cell is a RespRequestRouting.Kind; "*" means that the command needs the leader unless its kind lets it run here.
+        WebSocket retries are the limits without/with a later write to the same shard in flight.
+        """;
+
+    /** The Redis requests whose routes depend on their arguments. */
+    private static final List<String> REDIS_FORMS =
+            List.of("ACL SETUSER", "CLIENT LIST", "CLIENT TRACKING ON", "XREAD BLOCK 0 STREAMS");
+
+    private enum Role {
+        SINGLE,
+        LEADER,
+        FOLLOWER,
+        READER,
+        ISOLATED,
+        LOADING,
+        UNLINKED
+    }
+
+    private record Links(boolean isEnabled, boolean isCutOff, CompletableFuture<Long> fence)
+            implements MemberLinks.Client {}
+
+    private final Map<Role, DataNode> nodes = new EnumMap<>(Role.class);
+
+    @AfterEach
+    void closeEngines() {
+        nodes.values().forEach(node -> node.engine().close());
+    }
+
+    @Test
+    void decisionsMatchTheCommittedTable() throws IOException {
+        List<String> names = CommandCatalogue.ALL.stream()
+                .filter(command -> command.isCallableByName()
+                        || command.redisName().isEmpty()
+                        || !command.routes().isEmpty())
+                .map(CommandSpec::name)
+                .toList();
+        Stream<String> redisNames =
+                CommandCatalogue.ALL.stream().map(CommandSpec::redisName).filter(name -> !name.isEmpty());
+        String table = LEGEND
+                + section("HTTP", names.stream(), this::http)
+                + section("WebSocket", names.stream(), this::webSocket)
+                + section("RESP", Stream.concat(redisNames, REDIS_FORMS.stream()), this::resp);
+        if (Boolean.getBoolean("synap.regenerate")) {
+            Files.writeString(TABLE, table);
+        }
+        assertThat(TABLE)
+                .as("after an intended change, run './synap test RoutingTableTest -Dsynap.regenerate=true'")
+                .hasContent(table);
+    }
+
+    private String http(String name) {
+        CommandSpec command = CommandCatalogue.get(name);
+        return block(
+                HttpRoutingProbe.Session.values(),
+                (node, session) -> HttpRoutingProbe.route(node, session, command),
+                HttpRoutingProbe.retry(command));
+    }
+
+    private String webSocket(String name) {
+        CommandSpec command = CommandCatalogue.get(name);
+        return block(
+                WebSocketRoutingProbe.Session.values(),
+                (node, session) -> WebSocketRoutingProbe.route(node, session, command),
+                WebSocketRoutingProbe.retry(command));
+    }
+
+    private String resp(String request) {
+        RespRoutingProbe probe = new RespRoutingProbe(request);
+        return block(RespRoutingProbe.Session.values(), probe::route, probe.retry());
+    }
+
+    private static String section(String transport, Stream<String> commands, Function<String, String> decisions) {
+        StringBuilder text = new StringBuilder();
+        commands.sorted()
+                .collect(Collectors.groupingBy(decisions, LinkedHashMap::new, Collectors.joining(", ")))
+                .forEach((block, names) -> text.append('\n')
+                        .append(row(transport, Role::name))
+                        .append(block)
+                        .append(names.replaceAll("(.{1,130})(?:, |$)", "    $1\n")));
+        return text.toString();
+    }
+
+    private <S extends Enum<S>> String block(S[] sessions, BiFunction<DataNode, S, String> route, String retry) {
+        return Arrays.stream(sessions)
+                .map(session -> row(
+                        session.name().toLowerCase(Locale.ROOT),
+                        role -> route.apply(nodes.computeIfAbsent(role, RoutingTableTest::newNode), session)))
+                .collect(Collectors.joining("", "", pad("retry") + retry + "\n"));
+    }
+
+    private static String row(String label, Function<Role, String> cell) {
+        return pad(label)
+                + Arrays.stream(Role.values())
+                        .map(cell)
+                        .map(RoutingTableTest::pad)
+                        .collect(Collectors.joining())
+                        .stripTrailing()
+                + "\n";
+    }
+
+    private static String pad(String cell) {
+        return cell + " ".repeat(16 - cell.length());
+    }
+
+    private static DataNode newNode(Role role) {
+        StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.NONE, 1024));
+        DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+        DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+        if (role == Role.SINGLE) {
+            return node;
+        }
+        LeaderTracker tracker = new LeaderTracker("n1", new SecureRandom());
+        tracker.setStalenessSource(() -> role == Role.ISOLATED ? Long.MAX_VALUE : 0);
+        tracker.links().start(() -> new Links(role != Role.UNLINKED, /* isCutOff= */ false, new CompletableFuture<>()));
+        tracker.links().setServesReads(role != Role.FOLLOWER);
+        node.setLeaderTracker(tracker);
+        if (role != Role.LEADER) {
+            node.changeRole(role == Role.LOADING ? ReplicationRole.LOADING : ReplicationRole.REPLICA);
+        }
+        return node;
+    }
+}
