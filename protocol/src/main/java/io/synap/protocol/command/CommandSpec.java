@@ -333,6 +333,11 @@ public final class CommandSpec {
         return traits.contains(trait);
     }
 
+    /** Whether the command only reads, and is not a script such as EVAL_RO, which can call any number of other commands. */
+    public boolean isPlainRead() {
+        return has(RedisCommandFlag.READONLY) && family != CommandFamily.SCRIPT;
+    }
+
     /** Whether it can change something. Redis does not mark scripts as writes. */
     public boolean mayWrite() {
         return writes() || (family == CommandFamily.SCRIPT && !has(RedisCommandFlag.READONLY));

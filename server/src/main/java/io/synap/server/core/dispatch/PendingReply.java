@@ -10,6 +10,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;

@@ -4,6 +4,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.MemberLink;

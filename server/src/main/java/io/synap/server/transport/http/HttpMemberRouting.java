@@ -4,15 +4,19 @@ import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.command.LeaderForwardingPolicy.Attempt;
+import io.synap.server.core.command.LeaderForwardingPolicy.Role;
+import io.synap.server.core.command.LeaderForwardingPolicy.Scope;
+import io.synap.server.core.command.LeaderForwardingPolicy.Session;
+import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.PendingReply;
-import io.synap.server.core.dispatch.RequestRoute;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.value.JsonObjectReader;
@@ -25,7 +29,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which HTTP requests a Raft follower serves itself, and which forwarded requests it may retry. Thread-safe.
+ * Applies {@link LeaderForwardingPolicy} to HTTP requests. Thread-safe.
  *
  * <p>A follower serves reads and subscriptions after a read fence: as with Raft's ReadIndex, it waits until it has
  * applied every write acknowledged before the request. A command envelope is the JSON body of {@code POST
@@ -53,8 +57,9 @@ record HttpMemberRouting(DataNode node) {
     boolean servesLocally(CommandSpec command, List<String> mediaTypes, boolean isWebSocketUpgrade) {
         boolean subscribes =
                 command.has(CommandTrait.ON_MEMBER) && mediaTypes.contains(HeaderNames.EVENT_STREAM.toString());
-        return LeaderForwardingPolicy.servesOwnClients(node)
-                && (isWebSocketUpgrade || subscribes || LeaderForwardingPolicy.isMemberRead(node, command));
+        Scope scope = isWebSocketUpgrade || subscribes ? Scope.SUBSCRIPTION : Scope.LEADER;
+        return LeaderForwardingPolicy.route(Role.asFollower(node), command, scope, Session.DEFAULT)
+                == RequestRoute.FENCED;
     }
 
     /**
@@ -137,7 +142,8 @@ record HttpMemberRouting(DataNode node) {
     }
 
     static boolean mayRetry(@Nullable CommandSpec command, boolean isNumbered) {
-        return isNumbered || (command != null && command.has(RedisCommandFlag.READONLY) && !command.mayWrite());
+        return LeaderForwardingPolicy.mayRetry(
+                Transport.HTTP, command, isNumbered ? Attempt.NUMBERED : Attempt.PLAIN, /* retries= */ 0);
     }
 
     /** Returns whether this error would wrongly imply that the first attempt of a retried write was not executed. */

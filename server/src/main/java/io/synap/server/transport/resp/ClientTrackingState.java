@@ -1,9 +1,7 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.KeyChangeNotifier;
@@ -96,9 +94,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         // OPTIN tracks only after CLIENT CACHING, and OPTOUT only without it.
         boolean tracks = mode == Mode.READ || mode == (isCaching() ? Mode.OPTIN : Mode.OPTOUT);
         // Scripts are skipped, because their commands are tracked individually.
-        if (!tracks
-                || !command.spec().has(RedisCommandFlag.READONLY)
-                || command.spec().family() == CommandFamily.SCRIPT) {
+        if (!tracks || !command.spec().isPlainRead()) {
             return;
         }
         RespArguments arguments = call.arguments();

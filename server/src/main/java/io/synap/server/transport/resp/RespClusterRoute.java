@@ -7,6 +7,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
 import io.synap.protocol.resp.RespText;
+import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
@@ -55,10 +56,44 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /**
-     * The maximum number of consecutive retries after a lost upstream. The connection then closes, because its request
-     * may be causing the losses.
+     * The connection's part in the relay.
+     *
+     * <pre>
+     * DIRECT     → FORWARDING  a request needs the leader, and the handshake of the upstream succeeds
+     * FORWARDING → DIRECT      the upstream ends, or is closed for RESET, a redirect or a RESP2 subscription
+     * DIRECT     → RELAYED     the peer is a follower, and completes the handshake of its upstream
+     * RELAYED    → RELEASING   this node stops being the leader
+     * </pre>
      */
-    private static final int RETRIES_MAX = 5;
+    private enum ConnectionState {
+        /** The connection has no upstream, so its state is on this node. */
+        DIRECT,
+        /** The connection has an upstream, so its state is on the leader. */
+        FORWARDING,
+        /** The connection is the upstream of a follower, and this node executes its requests. */
+        RELAYED,
+        /** This former leader executes no further requests, and returns them to the follower. This state is final. */
+        RELEASING
+    }
+
+    /**
+     * The result of the earlier attempts to route the current request.
+     *
+     * <pre>
+     * ROUTABLE     → NEEDS_LEADER  this follower refuses a fenced read with READ_ONLY
+     * NEEDS_LEADER → ROUTABLE      the request is forwarded, or this node is elected
+     * any          → TIMED_OUT     the request had arrived when a wait for the leader timed out
+     * TIMED_OUT    → ROUTABLE      the dispatcher replies NO_LEADER, a later request begins, or this node is elected
+     * </pre>
+     */
+    private enum RequestState {
+        /** The request is routed by its {@link Kind}. */
+        ROUTABLE,
+        /** The request is a read that has to write, so it is forwarded. */
+        NEEDS_LEADER,
+        /** The request does not wait again, and fails if it needs the leader. */
+        TIMED_OUT
+    }
 
     private static final long NOT_FENCED = Long.MIN_VALUE;
 
@@ -77,22 +112,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     /** Set on the leader, for a connection that a member relays. */
     private @Nullable RelayFrameEncoder frameEncoder;
 
-    /** Whether the last forwarded request was CLIENT REPLY SKIP, so that the leader drops its next reply. */
-    private boolean leaderSkipsReply;
+    /** The CLIENT REPLY mode on the leader, after the last forwarded request. */
+    private RespClientState.ReplyMode leaderReplyMode = RespClientState.ReplyMode.ON;
 
-    /**
-     * Whether the current request has timed out waiting for a leader. {@link #routeRequest} sets it, and the dispatcher
-     * consumes it to reply NO_LEADER.
-     */
-    private boolean leaderWaitTimedOut;
+    private RequestState requestState = RequestState.ROUTABLE;
 
     private int consecutiveRetries;
-
-    /**
-     * Whether this follower has tried the current read locally and found that it needs to write. Set by {@link #rerouteAfterDelay};
-     * cleared when the request is forwarded, times out, or can run on this node.
-     */
-    private boolean readNeedsLeader;
 
     /** The input up to this offset had arrived before the last fence, and nothing was forwarded since. */
     private long fencedInputOffset = NOT_FENCED;
@@ -130,6 +155,13 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return links != null && links.isEnabled();
     }
 
+    private ConnectionState connectionState() {
+        if (frameEncoder != null) {
+            return frameEncoder.isReleasing() ? ConnectionState.RELEASING : ConnectionState.RELAYED;
+        }
+        return upstream == null ? ConnectionState.DIRECT : ConnectionState.FORWARDING;
+    }
+
     // Routing of individual requests.
 
     /**
@@ -141,8 +173,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             return true;
         }
         resetFollowerReadState();
-        return upstream == null
-                && (frameEncoder == null || !frameEncoder.isReleasing())
+        ConnectionState state = connectionState();
+        return (state == ConnectionState.DIRECT || state == ConnectionState.RELAYED)
                 && (!node.isNonLeaderMember() || client.allowsStaleReads());
     }
 
@@ -171,23 +203,36 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             return Decision.DISPATCH;
         }
         resetFollowerReadState();
-        if (frameEncoder != null) {
-            if (node.isNonLeaderMember()) {
-                frameEncoder.release();
-            }
-            return frameEncoder.isReleasing() ? blockOnUpstream() : Decision.DISPATCH;
+        boolean isFollower = node.isNonLeaderMember();
+        if (frameEncoder != null && isFollower) {
+            frameEncoder.release();
         }
-        // All received bytes minus those after this request give the request's end offset in the client's input stream.
-        leaderWaitTimedOut = client.bytesIn() - (inputEnd - end) <= timedOutInputOffset;
-        // This node is the leader, or a follower that cannot serve reads. The dispatcher forwards the request if
-        // necessary.
-        if (upstream == null && !(node.isNonLeaderMember() && links.isEnabled())) {
-            leaderWaitTimedOut &= node.isNonLeaderMember();
-            readNeedsLeader = false;
+        ConnectionState state = connectionState();
+        if (state == ConnectionState.RELEASING) {
+            return blockOnUpstream();
+        }
+        if (state != ConnectionState.FORWARDING && !isFollower) {
+            if (requestState != RequestState.ROUTABLE) {
+                requestState = RequestState.ROUTABLE;
+            }
             return Decision.DISPATCH;
         }
+        // All received bytes minus those after this request give the request's end offset in the client's input stream.
+        long requestEnd = client.bytesIn() - (inputEnd - end);
+        if (requestEnd <= timedOutInputOffset) {
+            requestState = RequestState.TIMED_OUT;
+        } else if (requestState == RequestState.TIMED_OUT) {
+            requestState = RequestState.ROUTABLE;
+        }
+        // A follower without member links serves no reads. The dispatcher opens an upstream if necessary.
+        return state == ConnectionState.DIRECT && !links.isEnabled()
+                ? Decision.DISPATCH
+                : routeByKind(request, start, end, requestEnd, links);
+    }
+
+    private Decision routeByKind(RespParser request, long start, long end, long requestEnd, MemberLinks memberLinks) {
         RespCommandEntry command = connection.loop().commands().find(request.arguments());
-        Kind kind = readNeedsLeader ? Kind.OTHER : classify(command, request.arguments());
+        Kind kind = requestState == RequestState.NEEDS_LEADER ? Kind.OTHER : classify(command, request.arguments());
         // The output is paused until the leader has registered a subscription change. Only further subscriber commands
         // may run meanwhile.
         if (connection.output().isPaused() && kind != Kind.SUBSCRIBE && kind != Kind.UNFENCED) {
@@ -213,11 +258,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
         return switch (kind) {
             case NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Decision.DISPATCH;
-            case UNFENCED, RESET -> permitLocalExecution(kind, client.bytesIn() - (inputEnd - end), links);
+            case UNFENCED, RESET -> permitLocalExecution(kind, requestEnd, memberLinks);
             case SUBSCRIBE, BLOCKING_READ, READ ->
-                leaderWaitTimedOut
+                requestState == RequestState.TIMED_OUT
                         ? Decision.DISPATCH
-                        : permitLocalExecution(kind, client.bytesIn() - (inputEnd - end), links);
+                        : permitLocalExecution(kind, requestEnd, memberLinks);
         };
     }
 
@@ -239,7 +284,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             connection.loop().shared().monitors().publish(connection, command, request.arguments());
         }
         fencedInputOffset = NOT_FENCED;
-        readNeedsLeader = false;
+        requestState = RequestState.ROUTABLE;
         if (hasSkippedReplyLocally()) {
             // A local command has consumed CLIENT REPLY SKIP, but the leader still has it pending. This PING consumes
             // it there, so that the leader does not drop a reply that the client expects.
@@ -260,7 +305,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             var _ = client.applyClientReplyCommand(request.arguments());
         }
         var _ = client.advanceReplyMode();
-        leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
+        leaderReplyMode = client.replyMode();
         return Decision.FORWARDED;
     }
 
@@ -278,7 +323,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Returns whether a local command has consumed a CLIENT REPLY SKIP that is still pending on the leader. */
     private boolean hasSkippedReplyLocally() {
-        return leaderSkipsReply && client.replyMode() != RespClientState.ReplyMode.SKIP;
+        return leaderReplyMode == RespClientState.ReplyMode.SKIP
+                && client.replyMode() != RespClientState.ReplyMode.SKIP;
     }
 
     private Kind classify(@Nullable RespCommandEntry command, RespArguments arguments) {
@@ -436,7 +482,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Routes the current request again after a short delay, because this node has refused it in its current role. */
     void rerouteAfterDelay(ErrorCode refusal) {
-        readNeedsLeader = client.runsOnNonLeader() && refusal == ErrorCode.READ_ONLY;
+        requestState = client.runsOnNonLeader() && refusal == ErrorCode.READ_ONLY
+                ? RequestState.NEEDS_LEADER
+                : RequestState.ROUTABLE;
         // The wait for a shard serves only as a short delay here.
         connection.blockReasons().awaitShard();
     }
@@ -447,18 +495,19 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         connection.blockReasons().resumeAfter(RespBlockReasons.AWAITING_LEADER);
     }
 
-    /** Returns whether the current request has timed out waiting for a leader, and clears that flag. */
+    /** Returns whether the current request has timed out waiting for a leader, and leaves that state. */
     boolean takeLeaderWaitTimedOut() {
-        boolean timedOut = leaderWaitTimedOut;
-        readNeedsLeader &= !timedOut;
-        leaderWaitTimedOut = false;
+        boolean timedOut = requestState == RequestState.TIMED_OUT;
+        if (timedOut) {
+            requestState = RequestState.ROUTABLE;
+        }
         return timedOut;
     }
 
     void attachUpstreamAndResume(RespUpstream opened) {
         closeUpstream();
         upstream = opened;
-        leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
+        leaderReplyMode = client.replyMode();
         resumeRouting(false);
     }
 
@@ -520,7 +569,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             // The leader's reply mode must be ON, because any other mode would pin the upstream. This undoes a CLIENT
             // REPLY that the leader has refused or discarded.
             client.setReplyMode(RespClientState.ReplyMode.ON);
-            leaderSkipsReply = false;
+            leaderReplyMode = RespClientState.ReplyMode.ON;
         }
         if (client.isSubscriber() || connection.loop().shared().monitors().contains(connection)) {
             connection.pushBuffer().writeTo(connection.output());
@@ -580,7 +629,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         upstream = null;
         if (requests == null
                 || pendingProtocolError != null
-                || (!requests.isEmpty() && ++consecutiveRetries > RETRIES_MAX)) {
+                || (!requests.isEmpty() && !Transport.RESP.allowsRetryAfter(consecutiveRetries++))) {
             connection.closeWhenSent();
             return;
         }

@@ -1,6 +1,5 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -296,8 +295,7 @@ final class RespCommandDispatcher {
      * Returns whether a read has produced a large reply for which there is no memory, so that it must be retried later.
      */
     private boolean mustRetryReadForMemory(RespConnection connection, RespCommandEntry command) {
-        return command.spec().has(RedisCommandFlag.READONLY)
-                && command.spec().family() != CommandFamily.SCRIPT
+        return command.spec().isPlainRead()
                 && connection.input().progress() == null
                 && !connection.blockReasons().isBlocked()
                 && reply.bytesSinceMark() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES

@@ -6,6 +6,8 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.command.LeaderForwardingPolicy.Attempt;
+import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
 import java.util.Locale;
@@ -46,9 +48,6 @@ public record RespCommandEntry(
     /** The subcommands of CLIENT that show or change the connections of a node. */
     private static final List<String> CLIENT_NODE_SUBCOMMANDS =
             List.of("ID", "INFO", "LIST", "KILL", "UNBLOCK", "PAUSE", "UNPAUSE");
-
-    /** The commands other than reads that can safely be retried on another leader. */
-    private static final Set<String> IDEMPOTENT_COMMANDS = Set.of("ping", "echo", "select", "hello", "auth", "pubsub");
 
     /** The commands that are executed at once after MULTI. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
@@ -176,7 +175,7 @@ public record RespCommandEntry(
 
     /** Whether a second execution changes nothing. */
     boolean isRetryable() {
-        return (spec.has(RedisCommandFlag.READONLY) && !spec.mayWrite()) || IDEMPOTENT_COMMANDS.contains(lowerName);
+        return LeaderForwardingPolicy.mayRetry(Transport.RESP, spec, Attempt.PLAIN, /* retries= */ 0);
     }
 
     /** Returns whether the request is XREAD with BLOCK. The options before STREAMS are name-value pairs. */

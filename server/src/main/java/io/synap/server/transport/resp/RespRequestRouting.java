@@ -3,6 +3,10 @@ package io.synap.server.transport.resp;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.command.LeaderForwardingPolicy.Role;
+import io.synap.server.core.command.LeaderForwardingPolicy.Scope;
+import io.synap.server.core.command.LeaderForwardingPolicy.Session;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.node.DataNode;
 
 /** Applies {@link LeaderForwardingPolicy} to Redis requests, whose routes also depend on their arguments. Stateless. */
@@ -31,15 +35,33 @@ final class RespRequestRouting {
         if (!command.acceptsArgumentCount(arguments.count()) || client.transaction() != null) {
             return Kind.OTHER;
         }
-        Kind kind = switch (command.lowerName()) {
+        Kind candidate = candidateKind(client, command, arguments);
+        Scope scope = switch (candidate) {
+            case SUBSCRIBE, BLOCKING_READ -> Scope.SUBSCRIPTION;
+            case UNFENCED -> Scope.CONNECTION;
+            case READ -> Scope.LEADER;
+            // RESET always runs here, and the dispatcher routes the other kinds with needsLeader.
+            case RESET, NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Scope.DECLARED;
+        };
+        boolean isForwarded = scope != Scope.DECLARED
+                && LeaderForwardingPolicy.route(Role.asFollower(node), command.spec(), scope, Session.DEFAULT)
+                        == RequestRoute.FORWARDED;
+        return isForwarded ? Kind.OTHER : candidate;
+    }
+
+    /** Returns the kind that a request has if the policy lets a follower serve it. */
+    private static Kind candidateKind(RespClientState client, RespCommandEntry command, RespArguments arguments) {
+        return switch (command.lowerName()) {
             case "subscribe", "psubscribe", "ssubscribe" -> Kind.SUBSCRIBE;
             case "unsubscribe", "punsubscribe", "sunsubscribe" -> Kind.UNFENCED;
             case "reset" -> Kind.RESET;
-            default -> client.isSubscriberMode() ? Kind.UNFENCED : Kind.OTHER;
+            default ->
+                client.isSubscriberMode() ? Kind.UNFENCED : kindOutsideSubscriberMode(client, command, arguments);
         };
-        if (kind != Kind.OTHER) {
-            return kind == Kind.RESET || LeaderForwardingPolicy.servesOwnClients(node) ? kind : Kind.OTHER;
-        }
+    }
+
+    private static Kind kindOutsideSubscriberMode(
+            RespClientState client, RespCommandEntry command, RespArguments arguments) {
         if (command.isNodeLocal(arguments)) {
             return Kind.NODE;
         }
@@ -50,13 +72,7 @@ final class RespRequestRouting {
             }
             return command.spec().has(RedisCommandFlag.READONLY) ? Kind.CLUSTER_READ : Kind.CLUSTER_OTHER;
         }
-        if (!LeaderForwardingPolicy.servesOwnClients(node)) {
-            return Kind.OTHER;
-        }
-        if (command.isBlockingRead(arguments)) {
-            return Kind.BLOCKING_READ;
-        }
-        return LeaderForwardingPolicy.isMemberRead(node, command.spec()) ? Kind.READ : Kind.OTHER;
+        return command.isBlockingRead(arguments) ? Kind.BLOCKING_READ : Kind.READ;
     }
 
     /**

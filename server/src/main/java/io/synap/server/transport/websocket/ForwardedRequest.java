@@ -5,8 +5,10 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.command.DeliveryFields;
+import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.command.LeaderForwardingPolicy.Attempt;
+import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.nio.charset.StandardCharsets;
@@ -22,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ForwardedRequest {
     static final long ROUTING_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
-
-    /** The retry limit, so that a request that breaks its link is not resent forever. */
-    private static final int RETRIES_MAX = 3;
 
     final WebSocketCommandCall call;
 
@@ -177,8 +176,13 @@ final class ForwardedRequest {
             boolean isSequenced,
             boolean mayBeReordered,
             int retries) {
-        boolean isIdempotent = command != null && command.retrySafety() == RetrySafety.FREELY;
-        return (isRecoverable || ((isSequenced || isIdempotent) && !mayBeReordered)) && retries < RETRIES_MAX;
+        Attempt attempt = isSequenced ? Attempt.NUMBERED : Attempt.PLAIN;
+        if (isRecoverable) {
+            attempt = Attempt.TRANSIENT;
+        } else if (mayBeReordered) {
+            attempt = Attempt.OVERTAKEN;
+        }
+        return LeaderForwardingPolicy.mayRetry(Transport.WEBSOCKET, command, attempt, retries);
     }
 
     /** Returns the mask of the shards that the arguments name, or -1 (all shards) if they are unknown. */

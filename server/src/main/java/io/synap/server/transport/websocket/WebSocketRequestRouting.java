@@ -8,8 +8,11 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.command.LeaderForwardingPolicy.Role;
+import io.synap.server.core.command.LeaderForwardingPolicy.Scope;
+import io.synap.server.core.command.LeaderForwardingPolicy.Session;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.RequestCancellation;
-import io.synap.server.core.dispatch.RequestRoute;
 import io.synap.server.core.node.DataNode;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -17,11 +20,7 @@ import java.util.List;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides where a cluster member executes a WebSocket request. Stateless. The routes are UNROUTED (normal execution, as
- * on a leader), LOCAL (on this node at once), FENCED (on this follower after a read fence, as with Raft's ReadIndex)
- * and FORWARDED (handed to the forwarding logic).
- */
+/** Applies {@link LeaderForwardingPolicy} to WebSocket requests, and keeps them in the client's order. Stateless. */
 final class WebSocketRequestRouting {
     private static final int NAMES_MAX = 16;
     private static final int NAME_CHARS_MAX = 1024;
@@ -57,14 +56,15 @@ final class WebSocketRequestRouting {
 
     /** Routes a request on a follower, without regard to the earlier requests of its connection. */
     static RequestRoute routeOnFollower(DataNode node, CommandSpec command, boolean isAuthenticated) {
+        // A WebSocket has no stale reads, and the leader also executes its commands about a node.
+        Scope scope = Scope.LEADER;
         if (command.has(CommandTrait.ON_MEMBER)) {
-            return RequestRoute.FENCED;
+            scope = Scope.SUBSCRIPTION;
+        } else if (command.family() == CommandFamily.CONNECTION
+                || (!isAuthenticated && !command.has(RedisCommandFlag.NO_AUTH))) {
+            scope = Scope.CONNECTION;
         }
-        boolean isUnauthenticated = !isAuthenticated && !command.has(RedisCommandFlag.NO_AUTH);
-        if (isUnauthenticated || command.family() == CommandFamily.CONNECTION) {
-            return RequestRoute.LOCAL;
-        }
-        return LeaderForwardingPolicy.isMemberRead(node, command) ? RequestRoute.FENCED : RequestRoute.FORWARDED;
+        return LeaderForwardingPolicy.route(Role.asFollower(node), command, scope, Session.DEFAULT);
     }
 
     /**

@@ -1,10 +1,8 @@
 package io.synap.server.transport.resp.key;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -56,8 +54,9 @@ public final class ShardRedirectCheck {
     public void ensureRetryable(
             CommandSpec command, RespArguments arguments, boolean isSliced, ShardNotServedException notServed) {
         KeySpec keys = command.keys();
-        boolean isRead = command.has(RedisCommandFlag.READONLY) && command.family() != CommandFamily.SCRIPT;
-        if (isSliced || (!isRead && RespKeyArguments.keys(keys, arguments, 0).size() > 1)) {
+        if (isSliced
+                || (!command.isPlainRead()
+                        && RespKeyArguments.keys(keys, arguments, 0).size() > 1)) {
             // The command may already have changed some of its keys.
             throw new SynapException(ErrorCode.SHARD_MOVING);
         }

@@ -1,4 +1,4 @@
-package io.synap.server.core.dispatch;
+package io.synap.server.core.command;
 
 /** The routing decision for a request from a client that is connected directly to this cluster member. */
 public enum RequestRoute {
