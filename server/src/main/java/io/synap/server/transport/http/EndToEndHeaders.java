@@ -107,9 +107,6 @@ final class EndToEndHeaders {
             recorder.removeGeoHeaders(options.getHeaders());
         }
         options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
-        if (exchange.isRetry) {
-            options.putHeader(HeaderNames.MEMBER_RETRY, HeaderNames.TRUE);
-        }
         RequestSpan span = exchange.span();
         if (span != null) {
             options.putHeader(HeaderNames.TRACEPARENT, span.traceparent());
@@ -118,7 +115,14 @@ final class EndToEndHeaders {
             options.putHeader(HeaderNames.FORWARDED_TWICE, HeaderNames.TRUE);
         } else {
             // The leader trusts these internal headers, so a client must not be able to set them.
-            options.getHeaders().remove(HeaderNames.INTERNAL_LINK).remove(HeaderNames.WAITED_MILLIS);
+            options.getHeaders()
+                    .remove(HeaderNames.INTERNAL_LINK)
+                    .remove(HeaderNames.WAITED_MILLIS)
+                    .remove(HeaderNames.MEMBER_RETRY)
+                    .remove(HeaderNames.GROUP_HOPS);
+        }
+        if (exchange.isRetry) {
+            options.putHeader(HeaderNames.MEMBER_RETRY, HeaderNames.TRUE);
         }
         if (!HttpLeaderForwarder.shouldForwardBody(request)) {
             options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);

@@ -86,7 +86,7 @@ public abstract class HttpCommandCall implements CommandCall {
 
     @Override
     public final boolean isFromOtherGroup() {
-        return exchange.header(HeaderNames.GROUP_HOPS) != null;
+        return exchange.memberHeader(HeaderNames.GROUP_HOPS) != null;
     }
 
     @Override

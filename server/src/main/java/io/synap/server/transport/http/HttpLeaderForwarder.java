@@ -185,7 +185,7 @@ final class HttpLeaderForwarder {
      * @return false if the request has reached the hop limit, or if a part of its response was sent
      */
     boolean forward(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> localHandler) {
-        String hops = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUP_HOPS), "");
+        String hops = Objects.requireNonNullElse(exchange.memberHeader(HeaderNames.GROUP_HOPS), "");
         // Each shard group appends one "+" to the header, so its length is the hop count.
         if (hops.length() >= GROUP_HOPS_MAX || exchange.request().response().headWritten()) {
             return false;
@@ -295,7 +295,7 @@ final class HttpLeaderForwarder {
 
     /** A request's time so far on this node and on others, which counts towards its client's timeout. */
     static long totalElapsedMillis(HttpServerExchange exchange) {
-        String waited = exchange.connection.isFromMember() ? exchange.header(HeaderNames.WAITED_MILLIS) : null;
+        String waited = exchange.memberHeader(HeaderNames.WAITED_MILLIS);
         long localMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
         return waited == null ? localMillis : localMillis + Long.parseLong(waited);
     }
@@ -337,7 +337,7 @@ final class HttpLeaderForwarder {
 
     /** Detects a forwarding loop: two members can briefly each consider the other the leader. */
     private static boolean wasForwardedTwice(HttpServerExchange exchange) {
-        return exchange.connection.isFromMember() && exchange.header(HeaderNames.FORWARDED_TWICE) != null;
+        return exchange.memberHeader(HeaderNames.FORWARDED_TWICE) != null;
     }
 
     /** Resumes reading the request unless it has ended, because HTTP/2 does not allow resuming an ended request. */

@@ -553,6 +553,12 @@ public final class HttpServerExchange extends PendingReply {
 
     /** Returns whether a member is retrying this deduplicated write after losing the response. */
     public boolean isRetriedByMember() {
-        return isRetry || (connection.isFromMember() && header(HeaderNames.MEMBER_RETRY) != null);
+        return isRetry || memberHeader(HeaderNames.MEMBER_RETRY) != null;
+    }
+
+    /** Returns an internal header of a forwarded request; null if it is absent, or if a client has set it. */
+    @Nullable
+    String memberHeader(CharSequence name) {
+        return connection.isFromMember() ? header(name) : null;
     }
 }

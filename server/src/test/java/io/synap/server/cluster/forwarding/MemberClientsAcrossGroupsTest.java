@@ -9,6 +9,8 @@ import io.synap.server.Eventually;
 import io.synap.server.testkit.FaultProxy;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
@@ -52,6 +54,24 @@ class MemberClientsAcrossGroupsTest {
 
     private static JsonNode call(String command, String payload) {
         return cluster.call(cluster.leader(), command, payload);
+    }
+
+    @Test
+    void clientsOwnHopCountDoesNotStopForwarding() throws Exception {
+        for (String member : List.of(cluster.followers().getFirst(), cluster.leader())) {
+            TestRequest request = TestRequest.to(cluster.member(member).httpPort(), "/api/v1/kv/%7Bfar%7Dabsent")
+                    .bearer(ThreeVoterCluster.KEY)
+                    .header("x-synap-groups-passed", "++++");
+            assertThat(TestHttpClient.sendOnce(request).body()).contains("KEY_NOT_FOUND");
+        }
+    }
+
+    @Test
+    void clientsOwnRetryHeaderDoesNotTurnARefusalIntoAnUnknownOutcome() throws Exception {
+        TestRequest request = TestRequest.to(
+                        cluster.member(cluster.followers().getFirst()).httpPort(), "/api/v1/kv/absent")
+                .header("x-synap-repeat", "true");
+        assertThat(TestHttpClient.sendOnce(request).statusCode()).isEqualTo(401);
     }
 
     @Test
