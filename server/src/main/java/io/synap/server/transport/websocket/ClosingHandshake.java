@@ -11,15 +11,51 @@ import io.netty.channel.socket.DuplexChannel;
  * that half-closes still gets its pending replies.
  */
 final class ClosingHandshake {
+    /**
+     * The server's side of the connection.
+     *
+     * <pre>
+     * OPEN    → CLOSING   the server closes, or the input is over and no command remains to be forwarded
+     * CLOSING → FINISHED  the input is over, and all output has been passed to the socket
+     * any     → RELEASED  the socket has closed, and no command remains to be forwarded
+     * </pre>
+     */
+    private enum State {
+        /** Commands are executed and forwarded. */
+        OPEN,
+        /** Commands are cancelled, and the close frame follows the earlier output. */
+        CLOSING,
+        /** The server ends its output, and waits for the socket to close. */
+        FINISHED,
+        /** The connection has released its resources. */
+        RELEASED
+    }
+
+    /**
+     * The client's side of the connection. The input is over in every state but OPEN.
+     *
+     * <pre>
+     * OPEN → CLOSED, ENDED → CLOSED_AND_ENDED  the close frame, or a protocol error, is parsed
+     * OPEN → ENDED, CLOSED → CLOSED_AND_ENDED  the client closes or half-closes the socket
+     * </pre>
+     */
+    private enum Input {
+        OPEN,
+        /** Further input is discarded. */
+        CLOSED,
+        /** The connection lingers, and still parses its queued input. */
+        ENDED,
+        /** The connection lingers, and discards its queued input. */
+        CLOSED_AND_ENDED
+    }
+
     /** The timeout for the client's close frame. */
     private static final long CLOSE_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ChannelHandlerContext context;
     private final WebSocketOutput output;
-    private boolean started;
-    private boolean clientClosed;
-    private boolean finished;
-    private boolean lingering;
+    private State state = State.OPEN;
+    private Input input = Input.OPEN;
     private int code = CloseCode.ABNORMAL;
     private long startNanos;
 
@@ -30,8 +66,8 @@ final class ClosingHandshake {
 
     /** Sends a close frame after all earlier output. The code ABNORMAL has no frame. Only the first call counts. */
     void start(int closeCode, String reason) {
-        if (!started) {
-            started = true;
+        if (state == State.OPEN) {
+            state = State.CLOSING;
             code = closeCode;
             startNanos = System.nanoTime();
             if (closeCode != CloseCode.ABNORMAL) {
@@ -40,25 +76,33 @@ final class ClosingHandshake {
         }
     }
 
-    boolean isStarted() {
-        return started;
+    boolean isOpen() {
+        return state == State.OPEN;
+    }
+
+    void markReleased() {
+        state = State.RELEASED;
+    }
+
+    boolean isReleased() {
+        return state == State.RELEASED;
     }
 
     /**
      * Stops waiting for the client's close frame: it has arrived, or could not be recognized after a protocol error.
      */
     void clientClosed() {
-        clientClosed = true;
+        input = isLingering() ? Input.CLOSED_AND_ENDED : Input.CLOSED;
     }
 
     void clientClosed(int clientCode) {
-        code = started ? code : clientCode;
-        clientClosed = true;
+        code = isOpen() ? clientCode : code;
+        clientClosed();
     }
 
     /** Called when the client has closed or half-closed the socket. */
     void inputEnded() {
-        if (finished) {
+        if (state == State.FINISHED) {
             abort();
         } else {
             linger();
@@ -69,18 +113,18 @@ final class ClosingHandshake {
      * Keeps the connection open after the end of the input, so that commands can still be forwarded and replies sent.
      */
     void linger() {
-        if (!lingering) {
-            lingering = true;
+        if (!isLingering()) {
+            input = isClientClosed() ? Input.CLOSED_AND_ENDED : Input.ENDED;
             startNanos = System.nanoTime();
         }
     }
 
     boolean isLingering() {
-        return lingering;
+        return input == Input.ENDED || input == Input.CLOSED_AND_ENDED;
     }
 
     boolean isClientClosed() {
-        return clientClosed;
+        return input == Input.CLOSED || input == Input.CLOSED_AND_ENDED;
     }
 
     /** Returns the close code, for metrics. */
@@ -90,8 +134,8 @@ final class ClosingHandshake {
 
     /** Closes the connection when neither side has more to send, and all output is sent. */
     void finish() {
-        if (started && (clientClosed || lingering) && !finished && output.isEmpty()) {
-            finished = true;
+        if (state == State.CLOSING && input != Input.OPEN && output.isEmpty()) {
+            state = State.FINISHED;
             output.whenSent(this::endOutput);
         }
     }
@@ -101,7 +145,7 @@ final class ClosingHandshake {
      * get lost. Then the client closes the connection, or the timeout does.
      */
     private void endOutput() {
-        if (!lingering && context.channel() instanceof DuplexChannel duplex && duplex.isActive()) {
+        if (!isLingering() && context.channel() instanceof DuplexChannel duplex && duplex.isActive()) {
             var _ = duplex.shutdownOutput();
         } else {
             abort();

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link #close} cancels all commands and subscriptions, and sends a close frame after the earlier output. On a
  * cluster member, a disconnected client's connection lingers briefly, so that its remaining commands can still be
- * forwarded.
+ * forwarded. {@link ClosingHandshake} has the states and their transitions.
  */
 final class WebSocketConnection extends HalfCloseHandler implements WebSocketFrameReader.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
@@ -73,9 +73,6 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     private boolean inIteration;
     private boolean iterationScheduled;
-
-    /** Set once the socket has closed, any lingering has ended, and the resources are released. */
-    private boolean disconnected;
 
     WebSocketConnection(
             WebSocketEndpoint endpoint,
@@ -165,12 +162,12 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     /** Returns whether the server has started the closing handshake, or the connection has ended. */
     boolean isClosing() {
-        return closingHandshake.isStarted() || disconnected;
+        return !closingHandshake.isOpen();
     }
 
     /** Whether the connection has ended, or the client has sent its close frame. */
     boolean isClosedByClientOrDisconnected() {
-        return disconnected || closingHandshake.isClientClosed();
+        return closingHandshake.isReleased() || closingHandshake.isClientClosed();
     }
 
     /** Returns whether another node has forwarded this connection and has since abandoned its requests. Thread-safe. */
@@ -245,7 +242,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     @Override
     public void onPing(byte[] payload) {
-        if (!closingHandshake.isStarted()) {
+        if (!isClosing()) {
             output.writeControlFrame(WebSocketFrameHeader.PONG, payload);
         }
     }
@@ -267,7 +264,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     @Override
     public void onMessage(boolean binary, byte[] content) {
         endpoint.metrics().received(1, 0);
-        if (closingHandshake.isStarted() || closingHandshake.isClientClosed()) {
+        if (isClosing() || closingHandshake.isClientClosed()) {
             return;
         }
         if (echo) {
@@ -285,7 +282,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         long unreadBytesMax = endpoint.budget().isNearlyFull()
                 ? WebSocketBufferAccounting.EXEMPT_BYTES / 2
                 : endpoint.settings().outputBytesMax() / 2;
-        return !closingHandshake.isStarted() && (pipeline.isBlocked() || output.totalPendingBytes() > unreadBytesMax);
+        return !isClosing() && (pipeline.isBlocked() || output.totalPendingBytes() > unreadBytesMax);
     }
 
     /** Confirms the opened path subscription to the client. */
@@ -325,7 +322,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     /** Schedules an iteration after the current work of the event loop. */
     void scheduleIteration() {
-        if (!iterationScheduled && !disconnected) {
+        if (!iterationScheduled && !closingHandshake.isReleased()) {
             iterationScheduled = true;
             endpoint.scheduleIteration(this);
         }
@@ -334,7 +331,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     /** Continues waiting commands, input and subscriptions. */
     void runIteration() {
         iterationScheduled = false;
-        if (disconnected) {
+        if (closingHandshake.isReleased()) {
             return;
         }
         inIteration = true;
@@ -359,14 +356,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     /** Flushes the output, advances the closing handshake, checks the buffer limits, and pauses or resumes reading. */
     void endIteration() {
         replyToCloseFrameIfReady();
-        if (closingHandshake.isLingering() && (!mustLinger() || closingHandshake.isOverdue(System.nanoTime()))) {
-            if (context.channel().isActive()) {
-                close(closingHandshake.code(), "");
-            } else {
-                release();
-            }
-        }
-        if (disconnected) {
+        endLingeringIfDone();
+        if (closingHandshake.isReleased()) {
             return;
         }
         output.endIteration();
@@ -399,7 +390,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         updateMemoryAccounting();
         // The first argument tells whether events or echoes were written since the last check.
         String limit = buffers.exceededLimit(flowControl.takeSent() || echo, output.totalPendingBytes());
-        if (limit != null && !closingHandshake.isStarted()) {
+        if (limit != null && !isClosing()) {
             closeSlowConsumer(limit + " is exceeded");
         }
     }
@@ -416,7 +407,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         if (closingHandshake.isLingering()) {
             scheduleIteration();
         }
-        if (closingHandshake.isStarted()) {
+        if (isClosing()) {
             closingHandshake.checkTimeout(now);
             return;
         }
@@ -524,16 +515,29 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
     }
 
+    /** Ends a lingering connection once its commands are forwarded, or its timeout has passed. */
+    private void endLingeringIfDone() {
+        if (!closingHandshake.isLingering() || (mustLinger() && !closingHandshake.isOverdue(System.nanoTime()))) {
+            return;
+        }
+        if (context.channel().isActive()) {
+            // The client has only half-closed the socket, so it still gets its replies.
+            close(closingHandshake.code(), "");
+        } else {
+            release();
+        }
+    }
+
     /** Returns whether a disconnected client still has commands that can be forwarded to the leader. */
     private boolean mustLinger() {
         return !isClosing() && pipeline.canForwardRemaining(!input.isEmpty() && !isClosedByClientOrDisconnected());
     }
 
     private void release() {
-        if (disconnected) {
+        if (closingHandshake.isReleased()) {
             return;
         }
-        disconnected = true;
+        closingHandshake.markReleased();
         cancelAll();
         input.release();
         output.release();
