@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,15 +27,17 @@ public final class CommandCatalogue {
     private static final Map<String, CommandSpec> BY_NAME =
             ALL.stream().collect(Collectors.toUnmodifiableMap(CommandSpec::name, Function.identity()));
 
-    private static final Map<String, CommandSpec> BY_REDIS_NAME = ALL.stream()
-            .filter(spec -> !spec.redisName().isEmpty())
-            .collect(Collectors.toUnmodifiableMap(CommandSpec::redisName, Function.identity()));
+    private static final Map<String, Integer> INDEX_BY_REDIS_NAME = IntStream.range(0, ALL.size())
+            .filter(index -> !ALL.get(index).redisName().isEmpty())
+            .boxed()
+            .collect(Collectors.toUnmodifiableMap(index -> ALL.get(index).redisName(), Function.identity()));
 
     private CommandCatalogue() {}
 
     /** Returns the command with this upper-case Redis name, or null. */
     public static @Nullable CommandSpec ofRedis(String redisName) {
-        return BY_REDIS_NAME.get(redisName);
+        Integer index = INDEX_BY_REDIS_NAME.get(redisName);
+        return index == null ? null : ALL.get(index);
     }
 
     /** The command of that name; null when there is none. */
@@ -53,11 +56,10 @@ public final class CommandCatalogue {
 
     /** The index of a command of the Redis protocol, which must exist. */
     public static int indexOf(String redisName) {
-        for (int i = 0; i < ALL.size(); i++) {
-            if (ALL.get(i).redisName().equals(redisName)) {
-                return i;
-            }
+        Integer index = INDEX_BY_REDIS_NAME.get(redisName);
+        if (index == null) {
+            throw new IllegalArgumentException("no such command: " + redisName);
         }
-        throw new IllegalArgumentException("no such command: " + redisName);
+        return index;
     }
 }

@@ -32,6 +32,8 @@ public final class HttpRoute {
     /** Another route with the same path, which answers the requests that fulfil a condition. */
     private record Alternative(HttpRoute route, Predicate<HttpServerExchange> condition) {}
 
+    private record Schemas(FieldSchema query, FieldSchema request, QueryOptions options) {}
+
     private final CommandSpec spec;
     private final CommandRoute declared;
     private final RouteHandler handler;
@@ -41,9 +43,9 @@ public final class HttpRoute {
     // This field and the following ones are derived from the declaration once, because each request needs them.
     private final HttpMethod method;
     private final PathTemplate path;
-    private final FieldSchema query;
-    private final FieldSchema request;
-    private final QueryOptions options;
+
+    /** Computed lazily like {@link #canonical}, because most routes of an event loop never get a request. */
+    private @Nullable Schemas schemas;
 
     /**
      * The mapping between the canonical field names and the declared ones. It is computed lazily; a race is harmless,
@@ -72,9 +74,17 @@ public final class HttpRoute {
         this.alternative = alternative;
         this.method = HttpMethod.valueOf(declared.method());
         this.path = new PathTemplate(declared.template());
-        this.query = declared.queryOf(spec);
-        this.request = declared.requestOf(spec);
-        this.options = new QueryOptions(query, request, declared.body() == CommandRoute.Body.JSON);
+    }
+
+    private Schemas schemas() {
+        Schemas current = schemas;
+        if (current == null) {
+            FieldSchema query = declared.queryOf(spec);
+            FieldSchema request = declared.requestOf(spec);
+            current = new Schemas(query, request, new QueryOptions(query, request, body() == CommandRoute.Body.JSON));
+            schemas = current;
+        }
+        return current;
     }
 
     /** Returns a copy of this route with another path template. */
@@ -93,7 +103,7 @@ public final class HttpRoute {
     /** Requests that fulfil the condition are answered by the other route. */
     public HttpRoute orElse(HttpRoute other, Predicate<HttpServerExchange> condition) {
         CommandRoute combined = declared.withSummary(summary() + " " + other.summary())
-                .query(query, other.query)
+                .query(query(), other.query())
                 .produces(
                         Stream.concat(media().stream(), other.media().stream()).toArray(String[]::new));
         return new HttpRoute(spec, combined, handler, gate, new Alternative(other, condition));
@@ -120,24 +130,24 @@ public final class HttpRoute {
     }
 
     public FieldSchema query() {
-        return query;
+        return schemas().query();
     }
 
     QueryOptions options() {
-        return options;
+        return schemas().options();
     }
 
     public CanonicalMapping canonical() {
         CanonicalMapping mapping = canonical;
         if (mapping == null) {
-            mapping = CanonicalMapping.of(declared, query, request, response());
+            mapping = CanonicalMapping.of(declared, query(), request(), response());
             canonical = mapping;
         }
         return mapping;
     }
 
     public FieldSchema request() {
-        return request;
+        return schemas().request();
     }
 
     public FieldSchema response() {
@@ -224,9 +234,9 @@ public final class HttpRoute {
     QueryString validateQuery(HttpServerExchange exchange) {
         QueryString translated = select(exchange).canonical().query(exchange.query());
         if (dialect() == ApiDialect.REST) {
-            options.check(translated);
+            options().check(translated);
         } else {
-            translated.checkFilters(query);
+            translated.checkFilters(query());
         }
         return translated;
     }

@@ -10,6 +10,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Router;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,13 +56,7 @@ final class HttpRouter {
 
     HttpRouter(Vertx vertx, List<HttpRoute> routes, CommandExecutor commands, HttpMetrics metrics) {
         this.vertx = vertx;
-        Set<HttpRoute> ordered = new TreeSet<>(HttpRoute.PRECEDENCE);
         for (HttpRoute route : routes) {
-            if (!ordered.add(route)) {
-                throw new IllegalArgumentException("duplicate route: " + route.method() + " " + route.template());
-            }
-        }
-        for (HttpRoute route : ordered) {
             Entry entry = new Entry(
                     route,
                     route.handler(commands),
@@ -72,7 +67,18 @@ final class HttpRouter {
                     .computeIfAbsent(PathTemplate.resource(route.template()), _ -> new ArrayList<>())
                     .add(entry);
         }
+        byResource.values().forEach(HttpRouter::sortByPrecedence);
         hotEntries = HOT_ROUTES.stream().flatMap(this::withSiblings).toArray(Entry[]::new);
+    }
+
+    private static void sortByPrecedence(List<Entry> entries) {
+        entries.sort(Comparator.comparing(Entry::route, HttpRoute.PRECEDENCE));
+        for (int i = 1; i < entries.size(); i++) {
+            HttpRoute route = entries.get(i).route();
+            if (HttpRoute.PRECEDENCE.compare(entries.get(i - 1).route(), route) == 0) {
+                throw new IllegalArgumentException("duplicate route: " + route.method() + " " + route.template());
+            }
+        }
     }
 
     /**

@@ -11,15 +11,17 @@ import java.util.stream.Collectors;
  * path.
  */
 final class PathTemplate {
-    private static final Pattern VARIABLE = Pattern.compile("\\{[^/]*");
-
     /** The texts before, between and after the variables. */
     private final String[] literals;
 
     private final String shape;
 
     PathTemplate(String template) {
-        literals = VARIABLE.split(template, -1);
+        literals = template.split("\\{", -1);
+        for (int i = 1; i < literals.length; i++) {
+            // Removes the rest of the variable.
+            literals[i] = literals[i].substring(segmentEnd(literals[i], 0));
+        }
         shape = String.join("{}", literals);
         if (resource(shape).contains("{")) {
             throw new IllegalArgumentException("a route must begin with a literal resource: " + template);
