@@ -160,7 +160,7 @@ final class RoutingTableTest {
         if (role == Role.SINGLE) {
             return node;
         }
-        LeaderTracker tracker = new LeaderTracker("n1", new SecureRandom());
+        LeaderTracker tracker = new LeaderTracker("n1", new SecureRandom(), System::nanoTime);
         tracker.setStalenessSource(() -> role == Role.ISOLATED ? Long.MAX_VALUE : 0);
         tracker.links().start(() -> new Links(role != Role.UNLINKED, /* isCutOff= */ false, new CompletableFuture<>()));
         tracker.links().setServesReads(role != Role.FOLLOWER);
