@@ -10,15 +10,17 @@ import java.util.TreeMap;
 public final class GaugeReader {
     private GaugeReader() {}
 
-    /** Returns the sum of each gauge over its labels, by the name without a prefix. */
-    public static Map<String, Long> read(List<MetricSource> sources) {
+    /** Returns the sum of each named gauge over its labels. Names have no prefix. */
+    public static Map<String, Long> read(List<MetricSource> sources, List<String> names) {
         MetricFamilies families = new MetricFamilies("", Map.of(), (name, failure) -> {
-            throw new AssertionError("the metric " + name + " has failed", failure);
+            if (names.contains(name)) {
+                throw new AssertionError("the metric " + name + " has failed", failure);
+            }
         });
         sources.forEach(families::collect);
         Map<String, Long> sums = new TreeMap<>();
         for (MetricSnapshot family : families.snapshots()) {
-            if (family instanceof GaugeSnapshot gauge) {
+            if (family instanceof GaugeSnapshot gauge && names.contains(gauge.getMetadata().getName())) {
                 gauge.getDataPoints().forEach(point -> sums.merge(gauge.getMetadata().getName(), (long) point.getValue(), Long::sum));
             }
         }

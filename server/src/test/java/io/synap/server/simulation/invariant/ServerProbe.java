@@ -74,8 +74,7 @@ record ServerProbe(SynapServer server) {
     /** Returns the amounts that the server holds for clients, without those that are zero. */
     Map<String, Long> clientResources() {
         List<?> sources = (List<?>) field(field(server, "telemetry"), "sources");
-        Map<String, Long> resources = GaugeReader.read(sources.stream().map(MetricSource.class::cast).toList());
-        resources.keySet().retainAll(CLIENT_GAUGES);
+        Map<String, Long> resources = GaugeReader.read(sources.stream().map(MetricSource.class::cast).toList(), CLIENT_GAUGES);
         resources.put("blocked requests", IntStream.range(0, HashSlots.SHARDS).mapToLong(data().waiters()::waiterCount).sum());
         resources.put("queues with consumers", (long) map(data().deliveries(), "queues").size());
         resources.put("forwarded connections and requests", map(leaderTracker().sessionTable(), "sessionsByEpoch").values().stream()
