@@ -290,26 +290,28 @@ final class ClusterJoiner implements AutoCloseable {
     }
 
     /**
-     * Asks the leader to make this server a voter. The leader changes the configuration atomically when this server has
-     * caught up, and only if the voters still match the status. If two servers compete for one vacancy, the second is
-     * therefore refused.
+     * Asks the leader to make this server a voter, or first to remove the voter that it replaces. The leader adds this
+     * server when it has caught up, and only if the voters still match the status. If two servers compete for one
+     * vacancy, the second is therefore refused.
      */
     private void requestPromotion(VoterPromotion.Vacancy vacancy, ClusterStatus status) throws IOException {
         if (!membership.hasRaftGroup()) {
             // Add the Raft group without peers. The leader replicates the configuration to this server.
             membership.startCatchUp(() -> actions.join().apply(groupClient.raftGroupOf(List.of())));
         }
-        if (!vacancy.replaced().isEmpty()) {
-            LOG.warn("{} has not answered the leader for too long, so this server replaces it", vacancy.replaced());
-            monitor.announceReplacement(vacancy.replaced(), status.leader());
+        if (vacancy.replaced().isEmpty()) {
+            groupClient.changeMembers(
+                    Stream.concat(vacancy.remaining().stream(), Stream.of(self)).toList(), status);
+            return;
         }
-        groupClient.changeMembers(
-                Stream.concat(vacancy.remaining().stream(), Stream.of(self)).toList(), status);
-        if (!vacancy.replaced().isEmpty()) {
-            // Announce again. If the replaced member acknowledged an entry meanwhile, that has invalidated the first
-            // announcement.
-            monitor.announceReplacement(vacancy.replaced(), status.leader());
-        }
+        LOG.warn("{} has not answered the leader for too long, so this server replaces it", vacancy.replaced());
+        monitor.announceReplacement(vacancy.replaced(), status.leader());
+        // With this marker, the next poll finds the vacancy that the removal leaves, also after a restart.
+        membership.markReplacing(status.voters().size());
+        groupClient.changeMembers(vacancy.remaining(), status);
+        // Announce again. If the replaced member acknowledged an entry meanwhile, that has invalidated the first
+        // announcement.
+        monitor.announceReplacement(vacancy.replaced(), status.leader());
     }
 
     /** Warns, after the grace period, that the cluster has no leader to admit this server. */

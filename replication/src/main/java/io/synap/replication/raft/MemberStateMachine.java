@@ -80,6 +80,10 @@ final class MemberStateMachine {
     private static final String JOINING = "JOINING";
     /** Marker file that exists while a voter that has lost its data rejoins. */
     private static final String RETURNING = "RETURNING";
+    /** Marker file of a spare that removes a lost voter, with the number of voters before the removal. */
+    private static final String REPLACING = "REPLACING";
+
+    private static final String REPLACING_HEADER = "synap-replacing 1\n";
 
     /** Marker file with the cluster id of the last full sync. It exists until the server is a voter. */
     private static final String SYNCED_WITH = "SYNCED";
@@ -163,6 +167,32 @@ final class MemberStateMachine {
         return files.exists(directory.resolve(RETURNING));
     }
 
+    /** Records that this server is about to remove one of this many voters, in order to replace it. */
+    void markReplacing(int voterCount) throws IOException {
+        ChecksummedTextFile.write(files, directory, REPLACING, REPLACING_HEADER + voterCount + "\n");
+    }
+
+    /** Returns the number of voters that an unfinished replacement must restore; 0 if there is none. */
+    static int voterCountToRestore(FileStore files, Path directory) throws IOException {
+        Path marker = directory.resolve(REPLACING);
+        try {
+            return files.exists(marker)
+                    ? Integer.parseInt(ChecksummedTextFile.read(files, marker)
+                            .replace(REPLACING_HEADER, "")
+                            .strip())
+                    : 0;
+        } catch (CorruptDataException | NumberFormatException e) {
+            LOG.warn("{} is damaged, so this server does not finish replacing a voter: {}", marker, e.getMessage());
+            cancelReplacement(files, directory);
+            return 0;
+        }
+    }
+
+    static void cancelReplacement(FileStore files, Path directory) throws IOException {
+        files.delete(directory.resolve(REPLACING));
+        files.syncDirectory(directory);
+    }
+
     /** Records the cluster of a completed full sync. Without a Raft log, nothing else in the directory names it. */
     static void markSynced(FileStore files, Path directory, String clusterId) throws IOException {
         ChecksummedTextFile.write(files, directory, SYNCED_WITH, syncedText(clusterId));
@@ -190,7 +220,7 @@ final class MemberStateMachine {
 
     /** Deletes the marker files, so that the directory starts as a voter. */
     static void deleteMarkers(FileStore files, Path directory) throws IOException {
-        for (String name : List.of(RETURNING, JOINING, SYNCED_WITH)) {
+        for (String name : List.of(RETURNING, REPLACING, JOINING, SYNCED_WITH)) {
             if (files.exists(directory.resolve(name))) {
                 files.delete(directory.resolve(name));
             }

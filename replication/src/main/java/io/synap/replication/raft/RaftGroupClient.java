@@ -472,11 +472,21 @@ public final class RaftGroupClient {
     }
 
     /**
-     * Changes the Raft configuration by compare-and-set. A new member has to catch up first.
+     * Adds or removes one voter by compare-and-set. A new member has to catch up first.
+     *
+     * <p>A larger change could split the cluster. A leader that Ratis elects during a change drops the old voters from
+     * the joint configuration, even if that is not committed. This is safe only if every old majority overlaps every
+     * new one.
      *
      * @throws IOException if the leader refuses, or is no longer the leader
      */
     public void changeMembers(List<ClusterMember> newVoters, ClusterStatus currentStatus) throws IOException {
+        List<ClusterMember> oldVoters = currentStatus.voters();
+        long keptCount = newVoters.stream().filter(oldVoters::contains).count();
+        if (oldVoters.size() + newVoters.size() - 2 * keptCount > 1) {
+            throw new IllegalArgumentException(
+                    "more than one voter differs between " + oldVoters + " and " + newVoters);
+        }
         try {
             setConfiguration(newVoters, currentStatus);
         } catch (IOException e) {

@@ -58,11 +58,18 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
         long reachable = status.members().stream()
                 .filter(ClusterStatus.MemberProgress::reachable)
                 .count();
-        // Enlarge the group for a voter that rejoins after losing its data, or for a server that is not configured as a
-        // spare. If a spare has replaced the latter, it is added only to make the number of voters odd.
+        int voterCountToRestore = MemberStateMachine.voterCountToRestore(files, directory);
+        if (voterCountToRestore > 0 && reachable >= voterCountToRestore) {
+            // The lost voter has returned, or another spare has replaced it.
+            MemberStateMachine.cancelReplacement(files, directory);
+        }
+        // Enlarge the group to finish a replacement, for a voter that rejoins after losing its data, or for a server
+        // that is not configured as a spare. If a spare has replaced the latter, it is added only to make the number of
+        // voters odd.
         if (voters.size() < VOTERS_MAX
                 && (voters.size() == 1 || 2 * reachable > voters.size() + 1)
-                && (MemberStateMachine.isReturning(files, directory)
+                && (voters.size() < voterCountToRestore
+                        || MemberStateMachine.isReturning(files, directory)
                         || (!spare && (voters.size() % 2 == 0 || !replacement.wasReplaced())))) {
             return Optional.of(new Vacancy(voters, ""));
         }

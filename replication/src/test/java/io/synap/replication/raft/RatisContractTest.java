@@ -22,11 +22,13 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.JavaUtils;
+import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -210,6 +212,33 @@ final class RatisContractTest {
         assertThat(member.ratis.startLeaderElection(request).getServerReply().getSuccess())
                 .isFalse();
         assertThat(member.info().getCurrentTerm()).isEqualTo(3);
+    }
+
+    /** This is why {@link RaftGroupClient#changeMembers} changes only one voter. */
+    @Test
+    void newLeaderDropsTheOldVotersOfAnUncommittedJointConfiguration(@TempDir Path folder) throws Exception {
+        List<RaftPeer> old = RaftGroupClient.toRaftPeers(member.members);
+        AppendEntriesRequestProto.Builder joint = member.append(LEADER, 1, FIRST, ENTRY).toBuilder();
+        joint.getEntriesBuilder(0)
+                .getConfigurationEntryBuilder()
+                .addAllOldPeers(ProtoUtils.toRaftPeerProtos(old))
+                .addPeers(old.getFirst().getRaftPeerProto());
+        member.ratis.appendEntries(joint.build());
+        ScriptedFollower voter = new ScriptedFollower(folder, false, member.id, member.members.reversed());
+        try {
+            voter.disk = new CompletableFuture<>();
+            member.ratis.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+                    .setServerRequest(member.header(LEADER))
+                    .setLeaderLastEntry(SECOND.toProto())
+                    .build());
+
+            // The leader commits alone, although no other old voter has stored an entry.
+            var log = member.log();
+            awaitTrue(() -> log.getLastCommittedIndex() > SECOND.getIndex());
+            assertThat(voter.log().getFlushIndex()).isNegative();
+        } finally {
+            voter.stop();
+        }
     }
 
     /** The transport never calls the blocking form of the append, and a read index changes nothing. */

@@ -52,7 +52,7 @@ final class ScriptedFollower extends BaseStateMachine {
     /** A flush or a truncation ends only when this is complete. */
     volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
 
-    private final List<ClusterMember> members;
+    final List<ClusterMember> members;
 
     ScriptedFollower(Path directory) throws IOException {
         this(directory, false);

@@ -1,6 +1,7 @@
 package io.synap.replication.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.files.DiskFileStore;
 import java.io.IOException;
@@ -82,5 +83,24 @@ final class VoterPromotionTest {
     void voterIsReplacedOnlyIfReachableVotersFormMajority() throws IOException {
         assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 3, 600))).isEmpty();
         assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 0, 3, 600))).isEmpty();
+    }
+
+    @Test
+    void spareThatHasRemovedALostVoterFillsTheVacancyUnlessAnotherServerHas() throws IOException {
+        VoterPromotion promotion = promotion(true, TEN_MINUTES);
+        new MemberStateMachine(promotion.files(), folder, false, null).markReplacing(3);
+
+        assertThat(lost(promotion, voters(0, 0, 600))).contains("n2");
+        assertThat(lost(promotion, voters(0, 0))).contains("");
+        assertThat(lost(promotion, voters(0, 0, 0))).isEmpty();
+        assertThat(lost(promotion, voters(0, 0))).as("after a later removal").isEmpty();
+    }
+
+    @Test
+    void oneConfigurationChangeCannotBothRemoveAndAddAVoter() {
+        List<ClusterMember> replaced = voters(0, 0, 0, 0).votersExcept("n2");
+
+        assertThatThrownBy(() -> SimulatedMember.ALONE.changeMembers(replaced, voters(0, 0, 600)))
+                .hasMessageContaining("more than one voter differs");
     }
 }

@@ -84,7 +84,7 @@ final class ClusterDamageMatrixTest {
 
     /** Quarantined and temporary files, and markers that a voter is about to delete. */
     private static final String TRANSIENT = "(damaged-\\d+|replaced|discarded)/.*|.*\\.(writing|preparing|tmp)"
-            + "|JOINING|RETURNING|SYNCED|" + RAFT + "TORN";
+            + "|JOINING|RETURNING|REPLACING|SYNCED|" + RAFT + "TORN";
 
     private static final int DAMAGED = 0;
     private static final int RAFT_SEGMENT_MEGABYTES = 8;
