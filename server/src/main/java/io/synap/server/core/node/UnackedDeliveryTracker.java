@@ -235,14 +235,16 @@ public final class UnackedDeliveryTracker {
                 return List.of();
             }
             closed = true;
-            List<Delivery> unacked = all();
-            // Oldest first, because the messages are requeued in slices, between which other consumers receive.
-            unacked.sort(Comparator.comparingLong(Delivery::id));
+            List<Delivery> unacked;
             synchronized (queue) {
+                // List and remove atomically: a redelivery in between would replace an entry with another holder's.
+                unacked = all();
                 awaitsCapacity = false;
                 unacked.forEach(delivery -> queue.entries.remove(scrambledKey(delivery.id)));
                 held.clear();
             }
+            // Oldest first, because the messages are requeued in slices, between which other consumers receive.
+            unacked.sort(Comparator.comparingLong(Delivery::id));
             queues.computeIfPresent(queue.name, (name, deliveries) -> --deliveries.holders == 0 ? null : deliveries);
             return unacked;
         }

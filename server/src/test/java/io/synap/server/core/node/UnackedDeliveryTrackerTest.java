@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.server.core.value.NativeByteString;
 import java.util.Objects;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -37,6 +38,27 @@ final class UnackedDeliveryTrackerTest {
                 .extracting(UnackedDeliveryTracker.Delivery::id)
                 .hasSize(1_000)
                 .isSorted();
+    }
+
+    /** The closing subscription holds many messages, so that redeliveries overlap with its close. */
+    @RepeatedTest(5)
+    void closeDuringRedeliveryLeaksNoSlotOfTheNextSubscription() throws InterruptedException {
+        int messages = 50_000;
+        UnackedDeliveryTracker tracker = new UnackedDeliveryTracker();
+        UnackedDeliveryTracker.Holder closing = tracker.open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder next = tracker.open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+        for (int id = 1; id <= messages; id++) {
+            closing.add(id, 1);
+        }
+
+        Thread closer = Thread.ofPlatform().start(closing::close);
+        for (int id = 1; id <= messages && closer.isAlive(); id++) {
+            next.add(id, 2);
+        }
+        closer.join();
+
+        next.all().forEach(next::removeExpired);
+        assertThat(next.count()).isZero();
     }
 
     @Test
