@@ -158,13 +158,11 @@ record TokenRoles(
             }
         }
 
-        /**
-         * Whether the word is an exception class name. Words that start with E are excluded, which rules out plain
-         * "Error" and "Exception".
-         */
+        /** Whether the word is an exception class name. The plain words "Error" and "Exception" are not. */
         private static boolean isExceptionClassName(String word) {
             return (word.endsWith("Exception") || word.endsWith("Error"))
-                    && !word.startsWith("E")
+                    && !word.equals("Exception")
+                    && !word.equals("Error")
                     && word.indexOf(' ') < 0;
         }
 

@@ -166,6 +166,7 @@ class PatternMinerTest {
         the job has % | STARTED | STOPPED
         closing Box{full=%} | true | false
         job=7 queue=mail result=% | done | failed
+        job=7 queue=mail class=% | EOFException | ExecutionException
         event=% user=ann took=7 | signup | purchase
         7,lan,match,%,in,tcp,7 | pass | block
         the request has failed: % | java.io.IOException: 7 | java.lang.NullPointerException: 7
