@@ -62,6 +62,7 @@ public final class CliRespConnection implements AutoCloseable {
             in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
             out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
         } catch (IOException e) {
+            closeQuietly(plain);
             String reason = e instanceof UnknownHostException ? "no such host" : e.getMessage();
             throw SynapClientException.of(
                     ClientFault.NOT_CONNECTED, "no Redis protocol at " + server + " (" + reason + "); " + advice, e);
@@ -305,10 +306,14 @@ public final class CliRespConnection implements AutoCloseable {
 
     @Override
     public void close() {
+        closeQuietly(socket);
+    }
+
+    private static void closeQuietly(Socket socket) {
         try {
             socket.close();
         } catch (IOException ignored) {
-            // The reply has been received, so this error has no effect.
+            // No further reply is awaited, so this error has no effect.
         }
     }
 }
