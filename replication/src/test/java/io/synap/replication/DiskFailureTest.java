@@ -10,6 +10,7 @@ import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogCapacity;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.segment.WalSegmentNames;
 import java.io.IOException;
 import java.util.List;
@@ -305,6 +306,9 @@ final class DiskFailureTest {
             List<Long> kept = WalSegmentNames.list(files, TestNode.DIRECTORY);
             assertThat(kept.getFirst()).isEqualTo(2);
             assertThat(kept.getLast() - kept.getFirst()).isEqualTo(kept.size() - 1);
+            assertThat(node.log().bytesAfter(new WalPosition(2, 0)))
+                    .as("the undeleted segment counts towards the log size")
+                    .isGreaterThan(node.log().bytesAfter(new WalPosition(3, 0)));
             files.failDeletions(path -> false);
             node.persistence().snapshots().requestSnapshot().join();
             assertThat(WalSegmentNames.list(files, TestNode.DIRECTORY).getFirst())

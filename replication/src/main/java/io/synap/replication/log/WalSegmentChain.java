@@ -448,9 +448,12 @@ final class WalSegmentChain implements Closeable {
                 // Unlist the segment before deleting it, so that a reader that misses the file reports it as trimmed
                 // rather than corrupt.
                 liveSegments.removeFirst();
-                endOffsets.remove(oldest.number());
             }
             delete(oldest);
+            // A failed delete lists the segment again, so its size is dropped only now.
+            synchronized (this) {
+                endOffsets.remove(oldest.number());
+            }
             deleted++;
         }
     }
