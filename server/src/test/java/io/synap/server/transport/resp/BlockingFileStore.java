@@ -47,9 +47,13 @@ public final class BlockingFileStore {
         Object of(Method method, Object[] arguments) throws Throwable;
     }
 
+    @SuppressWarnings("ReferenceEquality") // A proxy equals only itself, which its target cannot recognize.
     private static <T> T proxy(Class<T> type, Call call) {
         return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> call.of(method, arguments)));
+                type.getClassLoader(),
+                new Class<?>[] {type},
+                (self, method, arguments) ->
+                        method.getName().equals("equals") ? self == arguments[0] : call.of(method, arguments)));
     }
 
     private static Object invoke(Method method, Object target, Object[] arguments) throws Throwable {
