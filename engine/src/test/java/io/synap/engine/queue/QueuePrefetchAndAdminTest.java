@@ -116,6 +116,16 @@ final class QueuePrefetchAndAdminTest {
         assertThat(store.queue().counter(QueueCounter.PURGED)).isEqualTo(7);
     }
 
+    /** A leased message can be redelivered, and a batch receive sizes its reply by the largest payload. */
+    @Test
+    void purgeOfReadyMessagesKeepsTheLargestPayloadSizeOfLeasedOnes() {
+        store.publish("x".repeat(100));
+        assertThat(store.receiveIds("c", 1)).hasSize(1);
+        store.publish("m");
+        assertThat(store.purge(PurgeScope.READY)).isEqualTo(1);
+        assertThat(store.queue().largestPayloadBytes()).isEqualTo(100);
+    }
+
     @Test
     @Timeout(60)
     void purgeStaysFastWithManyLeasedMessages() {
