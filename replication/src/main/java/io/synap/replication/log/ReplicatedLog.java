@@ -523,8 +523,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         applier.close();
     }
 
-    /** Frees the memory of a closed log, which no thread may use any more. */
+    /** Frees the memory of a log that is closed or was never started. No thread may use it any more. */
     public void freeMemory() {
+        applier.close();
         appendBuffer.ring.release();
     }
 }

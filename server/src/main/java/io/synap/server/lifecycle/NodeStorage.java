@@ -136,8 +136,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         long hashSeed = loadOrCreateHashSeed(config, files, random);
         StorageEngine engine = new StorageEngine(
                 new EngineOptions(hashSeed, accessTrackingMode(config.memory().policy()), config.valueLimitBytes()));
+        NodePersistence persistence = null;
+        ReplicatedLog replicatedLog = null;
         try {
-            NodePersistence persistence = persistenceConfig.enabled()
+            persistence = persistenceConfig.enabled()
                     ? NodePersistence.open(
                             persistenceConfig.dir(),
                             persistenceOptions(config, replicaOf),
@@ -150,8 +152,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 // Promotion starts a separate replication history, like a changed replication ID in Redis.
                 var _ = persistence.promote();
             }
-            ReplicatedLog replicatedLog =
-                    persistence == null ? null : createReplicatedLog(config, replicaOf, persistence, engine);
+            replicatedLog = persistence == null ? null : createReplicatedLog(config, replicaOf, persistence, engine);
             DataNode node = createNode(config, engine, persistence, replicatedLog, platform, random);
             if (persistence != null) {
                 promoteFormerReplicaAndPersistState(config, persistence, replicaOf, engine);
@@ -165,23 +166,48 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             HashSeed.write(files, persistenceConfig.dir(), hashSeed);
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
-            if (replicatedLog != null) {
-                // A snapshot may contain only writes that Raft has committed.
-                persistence
-                        .snapshots()
-                        .setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
-            }
-            ReplicaRegistry replicas = new ReplicaRegistry(
-                    storage, new ReplicationClocks(platform.clocks().nanos(), node.time()::now));
-            if (replicatedLog == null) {
-                // Standalone only: replicas acknowledge positions of the local log, which differ from those of the
-                // replicated log.
-                node.setReplicas(replicas);
-            }
+            ReplicaRegistry replicas = connectReplication(node, persistence, storage, replicatedLog);
             return new NodeStorage(engine, persistence, node, storage, replicaOf, replicatedLog, replicas);
         } catch (IOException | RuntimeException e) {
-            engine.close();
+            closeAfterFailure(e, engine, persistence, replicatedLog);
             throw e;
+        }
+    }
+
+    private static ReplicaRegistry connectReplication(
+            DataNode node,
+            NodePersistence persistence,
+            ReplicationStorage storage,
+            @Nullable ReplicatedLog replicatedLog) {
+        if (replicatedLog != null) {
+            // A snapshot may contain only writes that Raft has committed.
+            persistence
+                    .snapshots()
+                    .setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
+        }
+        ReplicaRegistry replicas =
+                new ReplicaRegistry(storage, new ReplicationClocks(node.scheduler()::nanoTime, node.time()::now));
+        if (replicatedLog == null) {
+            // Standalone only: replicas acknowledge positions of the local log, which differ from those of the
+            // replicated log.
+            node.setReplicas(replicas);
+        }
+        return replicas;
+    }
+
+    /** Closes the persistence before the engine, because the snapshot thread reads the engine's native memory. */
+    private static void closeAfterFailure(
+            Exception failure,
+            StorageEngine engine,
+            @Nullable NodePersistence persistence,
+            @Nullable ReplicatedLog replicatedLog) {
+        try (engine;
+                persistence) {
+            if (replicatedLog != null) {
+                replicatedLog.close();
+            }
+        } catch (IOException e) {
+            failure.addSuppressed(e);
         }
     }
 
@@ -262,9 +288,6 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         });
         Throwable failure = node.failure();
         if (failure != null) {
-            if (persistence != null) {
-                persistence.close();
-            }
             throw new IOException(failure.getMessage(), failure);
         }
         node.featureLevel().raiseAtFirstUse();
@@ -330,7 +353,6 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         boolean wasReplica = ReplicaOfState.wasReplica(files, folder);
         if (replicaOf.isPrimary() && wasReplica) {
             if (!hasConsistentCopy) {
-                persistence.close();
                 throw new IOException(
                         folder + " has an incomplete copy of another server's data. Let it follow that server"
                                 + " once more (replication.follow), or choose another folder with --data.");
