@@ -60,10 +60,19 @@ final class SimulatedEventLoop extends SingleThreadIoEventLoop {
                 : super.delayNanos(currentTimeNanos);
     }
 
+    /** Runs at most 64 tasks. Netty's time limit would never expire for a task that resubmits itself. */
+    @Override
+    protected boolean runAllTasks(long timeoutNanos) {
+        return super.runAllTasks(0);
+    }
+
     /** Serves the channels that are ready, between two runs of the loop's tasks. */
     static final class Poller implements IoHandler {
         /** Computation takes no virtual time, so a loop that is always busy must park to let the clock advance. */
-        private static final int BUSY_ITERATIONS_MAX = 32;
+        private static final int FREE_ITERATIONS = 4;
+
+        /** A loop that is busy for this many iterations, which take about a second, fails the simulation. */
+        private static final int BUSY_ITERATIONS_MAX = 10_000;
 
         private static final long BUSY_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
@@ -88,8 +97,12 @@ final class SimulatedEventLoop extends SingleThreadIoEventLoop {
         @Override
         public int run(IoHandlerContext context) {
             if (ready.isEmpty() && context.canBlock()) {
+                busyIterations = 0;
                 park(context.delayNanos(System.nanoTime()));
             } else if (++busyIterations == BUSY_ITERATIONS_MAX) {
+                SimulatedProcess process = SimulatedProcess.current();
+                process.simulator().fail(new AssertionError("an event loop of " + process.host() + " is busy-waiting"));
+            } else if (busyIterations > FREE_ITERATIONS) {
                 park(BUSY_NANOS);
             }
             int count = ready.size();
@@ -126,7 +139,6 @@ final class SimulatedEventLoop extends SingleThreadIoEventLoop {
         }
 
         private void park(long nanos) {
-            busyIterations = 0;
             parked = Thread.currentThread();
             if (nanos == Long.MAX_VALUE) {
                 LockSupport.park(this);
