@@ -188,7 +188,6 @@ final class ClassRewriter {
     private @Nullable String hookOf(InvokeInstruction call) {
         return switch (call.name().stringValue()) {
             case "wait" -> WAIT_HOOKS.get(call.type().stringValue());
-            case "register" -> className.startsWith("io/vertx/") && call.owner().name().equalsString("java/lang/ref/Cleaner") ? "withoutCleaner" : null;
             case "onSpinWait" -> replacesMonitors ? "reschedule" : null;
             case String name -> REDIRECTED_CALLS.get(call.owner().asInternalName() + "." + name);
         };

@@ -1,6 +1,5 @@
 package io.synap.server.simulation.runtime;
 
-import java.lang.ref.Cleaner;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.time.Instant;
@@ -171,11 +170,6 @@ public final class JdkHooks {
     private static Event executeAfter(long nanos, Runnable task) {
         SimulatedProcess process = SimulatedProcess.current();
         return process.simulator().schedule(process.host().toTrueNanos(nanos), () -> process.spawn("delayed", task::run));
-    }
-
-    /** Keeps the garbage collector from closing a client of Vert.x on a real thread. */
-    public static Cleaner.Cleanable withoutCleaner(Cleaner cleaner, Object client, Runnable close) {
-        return close::run;
     }
 
     // --- Randomness ---
