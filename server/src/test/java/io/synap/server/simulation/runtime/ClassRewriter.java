@@ -177,6 +177,11 @@ final class ClassRewriter {
             callHook(code, "notifyWaiters");
             return;
         }
+        if (name.equals("park") && className.equals("java/util/concurrent/ConcurrentHashMap$TreeBin")) {
+            // The JVM's own threads share maps with the simulation. Neither side can wake the other, so both spin.
+            code.pop();
+            return;
+        }
         String hook = hookOf(call);
         if (hook == null) {
             code.with(call);

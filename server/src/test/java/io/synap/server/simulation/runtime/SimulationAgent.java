@@ -36,6 +36,7 @@ public final class SimulationAgent implements ClassFileTransformer {
             "java.util.concurrent.AbstractExecutorService",
             "java.util.concurrent.CompletableFuture",
             "java.util.concurrent.CompletableFuture$Signaller",
+            "java.util.concurrent.ConcurrentHashMap$TreeBin",
             "java.util.concurrent.ForkJoinPool",
             "java.util.concurrent.FutureTask",
             "java.util.concurrent.LinkedTransferQueue$DualNode",
