@@ -40,7 +40,7 @@ public final class SimulatedNode {
     private final SynapConfig config;
     private final SimulatedDisk disk;
     private final List<CompletableFuture<?>> reapedProcesses = new ArrayList<>();
-    private @Nullable ServerProcess latest;
+    private @Nullable ServerProgram latest;
     private @Nullable String exitReason;
     private Predicate<Throwable> toleratedFailures = _ -> false;
     private boolean supervised;
@@ -142,7 +142,7 @@ public final class SimulatedNode {
                 host::nanoTime,
                 () -> TimeUnit.NANOSECONDS.toMillis(host.nanoTime() - bootNanos),
                 name() + "-boot-" + bootCount);
-        ServerProcess started = new ServerProcess(process);
+        ServerProgram started = new ServerProgram(process);
         latest = started;
         reapedProcesses.add(started.reaped());
         started.launch(
@@ -153,7 +153,7 @@ public final class SimulatedNode {
     }
 
     private void onFailure(Throwable failure) {
-        exitReason = failure.getCause() == null ? failure.toString() : failure + ": " + failure.getCause();
+        exitReason = failure.toString().replace('\n', ' ');
         simulator.trace(name(), "the server has failed: " + exitReason);
         if (!disk.wasFullSinceOpen() && !toleratedFailures.test(failure)) {
             simulator.fail(new AssertionError(name() + " has failed without a disk fault: " + exitReason, failure));

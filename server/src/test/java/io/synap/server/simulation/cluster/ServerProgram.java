@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All processes share the JVM, so no operating system frees the native memory of a crashed one. Its threads therefore
  * continue, cut off from network and disk, until they have closed the server. Then the process is reaped.
  */
-final class ServerProcess {
+final class ServerProgram {
     /** Longer than the sum of the timeouts in a shutdown. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(5);
 
@@ -29,7 +29,7 @@ final class ServerProcess {
     /** Null while the server starts or closes. */
     private @Nullable SynapServer server;
 
-    ServerProcess(SimulatedProcess process) {
+    ServerProgram(SimulatedProcess process) {
         this.process = process;
         process.onCrash(this::onCrash);
     }
@@ -78,9 +78,8 @@ final class ServerProcess {
             return false;
         }
         if (!clean) {
-            throw new IOException(
-                    "the server has not stopped cleanly",
-                    ServerInternals.node(started).failure());
+            Throwable failure = ServerInternals.node(started).failure();
+            throw new IOException(failure == null ? "the shutdown was not clean" : failure.getMessage(), failure);
         }
         ensureNoTaskFailed(started);
         return started.wantsRestart() && !stopSignal.isDone();
