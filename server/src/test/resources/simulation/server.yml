@@ -19,7 +19,7 @@ persistence:
   history:
     cache_bytes: 1mb
 expiry:
-  interval_millis: 100
+  interval_millis: 500
 # Metrics and the performance monitor read the real machine.
 metrics:
   enabled: false

@@ -18,6 +18,7 @@ import java.util.Locale;
  */
 final class SimulationMain {
     private static final Path TRACES = Path.of("target", "simulation");
+    private static final int RUNS_PER_TOTALS = 12;
     private static final int TRACE_LINES_PRINTED = 40;
 
     /** The real time after which a run counts as hung, because a thread spins or has blocked the carrier thread. */
@@ -59,10 +60,14 @@ final class SimulationMain {
         for (int i = 0; i < originals.size() && failureCount < failuresMax; i++) {
             checkSameTrace(planned.get(i), originals.get(i), execute(planned.get(i)));
         }
+        printTotals();
+        return failureCount == 0;
+    }
+
+    private void printTotals() {
         double cpuSeconds = ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
         System.out.printf(Locale.ROOT, "%d runs, %d failed: %.2f simulated hours in %.0f s of CPU time, %.1f simulated seconds in each%n",
                 runCount, failureCount, simulatedNanos / 3.6e12, cpuSeconds, simulatedNanos / 1e9 / cpuSeconds);
-        return failureCount == 0;
     }
 
     /** Consecutive seeds take the selected stages in turn. */
@@ -99,6 +104,9 @@ final class SimulationMain {
         }
         runCount++;
         simulatedNanos += simulator.now();
+        if (runCount % RUNS_PER_TOTALS == 0) {
+            printTotals();
+        }
         return trace;
     }
 

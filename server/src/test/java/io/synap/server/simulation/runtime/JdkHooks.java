@@ -19,6 +19,9 @@ public final class JdkHooks {
     /** The identity of the carrier thread during a run. No other thread can find itself here, so it is not volatile. */
     static @Nullable Thread simulatedThread;
 
+    /** Whether a class was loaded since the last thread switch. */
+    static boolean stepHasLoadedClass;
+
     private JdkHooks() {}
 
     @SuppressWarnings("ReferenceEquality") // Threads are compared by identity.
@@ -34,8 +37,9 @@ public final class JdkHooks {
         return thread;
     }
 
+    /** Walking the stack is slow, so it is skipped unless the current step has loaded a class. */
     private static boolean isInStaticInitializer() {
-        return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("<clinit>")));
+        return stepHasLoadedClass && StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("<clinit>")));
     }
 
     // --- Clocks ---

@@ -64,12 +64,16 @@ public final class SimulationAgent implements ClassFileTransformer {
         for (String name : JDK_CLASSES) {
             classes.add(Class.forName(name));
         }
+        // The JVM loads this class early, but initializes it at its first use, which starts a thread.
+        Class.forName("java.lang.VirtualThread");
+        JdkHooks.stepHasLoadedClass = true;
         instrumentation.addTransformer(new SimulationAgent(), true);
         instrumentation.retransformClasses(classes.toArray(Class<?>[]::new));
     }
 
     @Override
     public byte @Nullable [] transform(@Nullable ClassLoader loader, @Nullable String name, @Nullable Class<?> redefined, ProtectionDomain domain, byte[] bytes) {
+        JdkHooks.stepHasLoadedClass = true;
         try {
             if (redefined != null) {
                 return new ClassRewriter(ClassFile.of().parse(bytes), false).rewrite(ClassFile.of());

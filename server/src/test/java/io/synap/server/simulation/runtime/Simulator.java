@@ -157,6 +157,7 @@ public final class Simulator {
 
     void switchTo(SimulatedThread thread, Object continuation) {
         trace.addThreadSwitch(now, thread);
+        JdkHooks.stepHasLoadedClass = false;
         currentThread = thread;
         currentProcess = thread.process;
         JdkHooks.simulatedThread = thread.thread;
