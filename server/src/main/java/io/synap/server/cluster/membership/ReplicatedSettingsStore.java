@@ -4,24 +4,24 @@ import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.replication.scheduler.Deadline;
+import io.synap.server.cluster.membership.SettingsRpcs.WriteSettingsRequest;
 import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.cluster.sharding.RpcAttempts;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.TimedValue;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.SystemRecordService;
+import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -42,8 +42,6 @@ import org.slf4j.LoggerFactory;
 public final class ReplicatedSettingsStore {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedSettingsStore.class);
     private static final String RECORD = "settings";
-    private static final String READ_RPC = "read settings";
-    private static final String WRITE_RPC = "write settings";
     /** The first leader of a cluster raises the feature level within this time. */
     private static final long FEATURE_LEVEL_TIMEOUT_MILLIS = 1000;
 
@@ -71,19 +69,20 @@ public final class ReplicatedSettingsStore {
 
     /** Registers the RPC handlers and starts replicating changes. */
     public void startReplicating(GlobalStateSync sync) {
-        sync.rpc().registerHandler(READ_RPC, in -> handleRead(sync, in));
-        sync.rpc().registerHandler(WRITE_RPC, in -> handleWrite(sync, in));
-        sync.onPull(RECORD, () -> pullFromFirstGroup(sync));
+        sync.rpc().registerHandler(SettingsRpcs.READ, callerValues -> handleRead(sync, callerValues));
+        sync.rpc().registerHandler(SettingsRpcs.WRITE, request -> handleWrite(sync, request));
+        sync.onPull(RECORD, SettingsRpcs.PULL, () -> pullFromFirstGroup(sync));
         sync.schedulePeriodic("pending settings", () -> {
             Map<String, TimedValue> pending = liveSettings.pendingChanges();
             if (sync.isEnabled()
                     && !pending.isEmpty()
-                    && !tryCommitOnFirstGroup(sync, pending, /* direct= */ false, System.nanoTime())) {
+                    && !tryCommitOnFirstGroup(
+                            sync, pending, /* direct= */ false, node.scheduler().nanoTime())) {
                 throw new SynapException(ErrorCode.FEATURE_NOT_READY);
             }
         });
         liveSettings.setReplicator(changes -> {
-            long beginNanos = System.nanoTime();
+            long beginNanos = node.scheduler().nanoTime();
             return sync.rpc().start(_ -> commitDirectChanges(sync, changes, beginNanos));
         });
     }
@@ -114,16 +113,16 @@ public final class ReplicatedSettingsStore {
             }
         }
         long timeoutMillis =
-                LeaderTracker.LEADER_WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
-        Supplier<byte[]> attempt = RpcAttempts.newRequest();
+                LeaderTracker.LEADER_WAIT_MILLIS_MAX - node.scheduler().millisSince(beginNanos);
+        Supplier<RpcAttempt> attempt = RpcAttempt.newRequest();
         try {
-            Map<String, TimedValue> committed = readValues(
-                    sync.rpc().callWithRetry(() -> ShardGroupTopology.FIRST, timeoutMillis, WRITE_RPC, out -> {
-                        out.writeBoolean(direct);
-                        writeValues(out, changes);
-                        out.write(attempt.get());
-                    }));
-            sync.notifyGroups(RECORD);
+            Map<String, TimedValue> committed = sync.rpc()
+                    .callWithRetry(
+                            () -> ShardGroupTopology.FIRST,
+                            timeoutMillis,
+                            SettingsRpcs.WRITE,
+                            () -> new WriteSettingsRequest(direct, changes, Optional.of(attempt.get())));
+            sync.notifyGroups(RECORD, SettingsRpcs.PULL);
             // Wait until the local record contains the committed values, so that merging them changes nothing. A
             // follower applies the commit a moment later, and its client must read its own write.
             awaitConditionOrTimeout(
@@ -155,19 +154,19 @@ public final class ReplicatedSettingsStore {
                 : FeatureLevel.SHARED_STATE;
     }
 
-    private Body handleWrite(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
+    private Map<String, TimedValue> handleWrite(GlobalStateSync sync, WriteSettingsRequest request)
+            throws IOException, InterruptedException {
         awaitConditionOrTimeout(FEATURE_LEVEL_TIMEOUT_MILLIS, sync::isEnabled);
         // This throws unless all members support replicated settings.
-        node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
+        node.featureLevel().use(SettingsRpcs.WRITE.featureLevel(), /* isMember= */ true);
         writeLock.lockInterruptibly();
         try {
-            boolean direct = in.readBoolean();
-            Map<String, TimedValue> values = mergeWithStored(readValues(in), direct);
-            if (attempts.isSuperseded(in)) {
+            Map<String, TimedValue> values = mergeWithStored(request.changes(), request.isDirect());
+            if (attempts.isSuperseded(request.attempt())) {
                 throw new IOException("a later attempt of this change has arrived before");
             }
             store(values);
-            return out -> writeValues(out, values);
+            return values;
         } catch (SynapException e) {
             if (node.role() != ReplicationRole.PRIMARY) {
                 // The sender retries the RPC on the next leader.
@@ -180,20 +179,21 @@ public final class ReplicatedSettingsStore {
     }
 
     /** Responds with the stored values. If they differ from the caller's, it first waits until they are committed. */
-    private Body handleRead(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
+    private Map<String, TimedValue> handleRead(GlobalStateSync sync, Map<String, TimedValue> callerValues)
+            throws IOException, InterruptedException {
         Map<String, TimedValue> values = storedValues();
-        if (!values.equals(readValues(in))) {
+        if (!values.equals(callerValues)) {
             sync.rpc().awaitCommitted();
         }
-        return out -> writeValues(out, values);
+        return values;
     }
 
     private void pullFromFirstGroup(GlobalStateSync sync) throws IOException, InterruptedException {
         writeLock.lockInterruptibly();
         try {
             Map<String, TimedValue> localValues = storedValues();
-            Map<String, TimedValue> firstGroupValues = readValues(
-                    sync.rpc().call(ShardGroupTopology.FIRST, READ_RPC, out -> writeValues(out, localValues)));
+            Map<String, TimedValue> firstGroupValues =
+                    sync.rpc().call(ShardGroupTopology.FIRST, SettingsRpcs.READ, localValues);
             if (!firstGroupValues.equals(localValues)) {
                 store(firstGroupValues);
             }
@@ -203,7 +203,7 @@ public final class ReplicatedSettingsStore {
     }
 
     private void store(Map<String, TimedValue> values) throws IOException, InterruptedException {
-        Bytes encoded = Bytes.of(ShardGroupRpcCodec.encode(out -> writeValues(out, values)));
+        Bytes encoded = Bytes.of(SettingsRpcs.VALUES.encode(values));
         GlobalStateSync.await(node.records().put(RECORD, encoded, SystemRecordService.ANY_VERSION));
         LOG.info("the replicated settings are {}", values);
     }
@@ -231,39 +231,18 @@ public final class ReplicatedSettingsStore {
         try {
             return record == null
                     ? Map.of()
-                    : readValues(new DataInputStream(
-                            new ByteArrayInputStream(record.value().toArray())));
+                    : SettingsRpcs.VALUES.decode(record.value().toArray());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static void writeValues(DataOutputStream out, Map<String, TimedValue> values) throws IOException {
-        out.writeInt(values.size());
-        for (var entry : values.entrySet()) {
-            ShardGroupRpcCodec.write(out, entry.getKey());
-            ShardGroupRpcCodec.write(out, entry.getValue().text());
-            out.writeLong(entry.getValue().millis());
-        }
-    }
-
-    private static Map<String, TimedValue> readValues(DataInputStream in) throws IOException {
-        Map<String, TimedValue> values = new TreeMap<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            values.put(
-                    ShardGroupRpcCodec.readString(in),
-                    // The fields are the setting's path, its value as text, and the timestamp of the change.
-                    new TimedValue(ShardGroupRpcCodec.readString(in), in.readLong()));
-        }
-        return values;
-    }
-
     /** Waits until a condition on the system records holds, or the timeout expires. */
     private synchronized void awaitConditionOrTimeout(long timeoutMillis, BooleanSupplier condition)
             throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-        while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
-            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        Deadline deadline = node.scheduler().deadline(Duration.ofMillis(timeoutMillis));
+        while (!condition.getAsBoolean() && !deadline.isExpired()) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
         }
     }
 }

@@ -2,18 +2,18 @@ package io.synap.server.cluster.rebalance;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
+import io.synap.server.cluster.rebalance.RebalanceRpcs.StartRebalanceRequest;
 import io.synap.server.cluster.sharding.RpcRefusedException;
-import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardLeaderClient;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
-import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Sends requests to the {@link RebalanceCoordinator} from any member. Thread-safe. Its methods block, and retry during
@@ -21,8 +21,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class RebalanceClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
-    private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
     private final ShardLeaderClientFactory clientFactory;
 
@@ -37,41 +37,38 @@ public final class RebalanceClient {
      * @param isDryRun whether to plan only
      */
     public Rebalance start(List<Integer> drainedGroups, boolean isDryRun) throws IOException {
-        return call(RebalanceCoordinator.START_RPC, out -> {
-            RebalanceCodec.writeNumbers(out, drainedGroups);
-            out.writeBoolean(isDryRun);
-        });
+        return call(RebalanceRpcs.START, new StartRebalanceRequest(drainedGroups, isDryRun));
     }
 
     /** The running or the last rebalance. */
     public Rebalance status() throws IOException {
-        return call(RebalanceCoordinator.STATUS_RPC, Body.NONE);
+        return call(RebalanceRpcs.STATUS, NoBody.INSTANCE);
     }
 
     /** Cancels the running rebalance; its current migration still finishes. */
     public Rebalance cancel() throws IOException {
-        return call(RebalanceCoordinator.CANCEL_RPC, Body.NONE);
+        return call(RebalanceRpcs.CANCEL, NoBody.INSTANCE);
     }
 
-    private Rebalance call(String rpcName, Body body) throws IOException {
-        long deadline = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
+    private <Q> Rebalance call(ShardGroupRpc<Q, Rebalance> rpc, Q request) throws IOException {
+        ClusterScheduler scheduler = clientFactory.node().scheduler();
+        Deadline deadline = scheduler.deadline(ELECTION_TIMEOUT);
         while (true) {
             try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
-                return RebalanceCodec.read(ShardGroupRpcClient.unwrapResponse(coordinator.call(rpcName, body)));
+                return coordinator.call(rpc, request);
             } catch (RpcRefusedException e) {
                 ShardGroupTopology topology = clientFactory.node().groups();
                 if (topology.recognition().isCopy()
-                        || topology.supportsLevel(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
+                        || topology.supportsLevel(ShardGroupTopology.FIRST, rpc.featureLevel())) {
                     throw e;
                 }
                 throw new SynapException(
                         ErrorCode.FEATURE_NOT_READY,
-                        "a rebalance needs feature level " + FeatureLevel.REBALANCE + " in group 1; upgrade it");
+                        "a rebalance needs feature level " + rpc.featureLevel() + " in group 1; upgrade it");
             } catch (IOException e) {
-                if (System.nanoTime() - deadline > 0) {
+                if (!rpc.isRetryable() || deadline.isExpired() || !scheduler.trySleep(RETRY_DELAY)) {
                     throw new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
                 }
-                LockSupport.parkNanos(RETRY_NANOS);
             }
         }
     }

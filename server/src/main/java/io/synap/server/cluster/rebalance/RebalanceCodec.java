@@ -1,9 +1,14 @@
 package io.synap.server.cluster.rebalance;
 
+import static io.synap.server.core.rpc.RpcCodec.INT32;
+import static io.synap.server.core.rpc.RpcCodec.SHORT_STRING;
+import static io.synap.server.core.rpc.RpcCodec.STRING;
+import static io.synap.server.core.rpc.RpcCodec.fields;
+
 import io.synap.server.cluster.rebalance.RebalancePlan.GroupShare;
 import io.synap.server.cluster.rebalance.RebalancePlan.Move;
 import io.synap.server.cluster.rebalance.RebalancePlan.MoveState;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.rpc.RpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -12,39 +17,25 @@ import java.util.List;
 
 /** Encodes a {@link Rebalance} for its system record and for RPCs. Stateless. Readers ignore further fields at the end. */
 final class RebalanceCodec {
-    private interface Reader<T> {
-        T read() throws IOException;
-    }
+    static final RpcCodec<Rebalance> REBALANCE = RpcCodec.of(RebalanceCodec::write, RebalanceCodec::read);
 
-    private interface Writer<T> {
-        void write(T element) throws IOException;
-    }
+    private static final RpcCodec<List<Integer>> GROUPS = INT32.list();
+    private static final RpcCodec<RebalancePlan> PLAN_WITHOUT_DISK_BYTES = fields(
+            RebalancePlan.class,
+            RpcCodec.of(RebalanceCodec::writeMove, RebalanceCodec::readMove).list(),
+            RpcCodec.of(RebalanceCodec::writeShare, RebalanceCodec::readShare).list(),
+            SHORT_STRING.list());
 
     private RebalanceCodec() {}
 
-    static void write(DataOutputStream out, Rebalance rebalance) throws IOException {
+    private static void write(DataOutputStream out, Rebalance rebalance) throws IOException {
         out.writeLong(rebalance.id());
         out.writeUTF(rebalance.state().name());
         out.writeBoolean(rebalance.isAutomatic());
-        writeNumbers(out, rebalance.groups());
-        writeNumbers(out, rebalance.without());
-        writeList(out, rebalance.plan().moves(), move -> {
-            out.writeInt(move.shard());
-            out.writeInt(move.from());
-            out.writeInt(move.to());
-            out.writeLong(move.bytes());
-            out.writeUTF(move.state().name());
-            ShardGroupRpcCodec.write(out, move.reason());
-        });
-        writeList(out, rebalance.plan().shares(), share -> {
-            out.writeInt(share.group());
-            out.writeInt(share.shards());
-            out.writeLong(share.bytes());
-            out.writeInt(share.plannedShards());
-            out.writeLong(share.plannedBytes());
-        });
-        writeList(out, rebalance.plan().obstacles(), out::writeUTF);
-        ShardGroupRpcCodec.write(out, rebalance.waitsFor());
+        GROUPS.write(out, rebalance.groups());
+        GROUPS.write(out, rebalance.without());
+        PLAN_WITHOUT_DISK_BYTES.write(out, rebalance.plan());
+        STRING.write(out, rebalance.waitsFor());
         for (Move move : rebalance.plan().moves()) {
             out.writeLong(move.diskBytes());
         }
@@ -54,18 +45,15 @@ final class RebalanceCodec {
         }
     }
 
-    static Rebalance read(DataInputStream in) throws IOException {
+    private static Rebalance read(DataInputStream in) throws IOException {
         Rebalance rebalance = new Rebalance(
                 in.readLong(),
                 Rebalance.State.valueOf(in.readUTF()),
                 in.readBoolean(),
-                readNumbers(in),
-                readNumbers(in),
-                new RebalancePlan(
-                        readList(in, () -> readMove(in)),
-                        readList(in, () -> readShare(in)),
-                        readList(in, () -> in.readUTF())),
-                ShardGroupRpcCodec.readString(in));
+                GROUPS.read(in),
+                GROUPS.read(in),
+                PLAN_WITHOUT_DISK_BYTES.read(in),
+                STRING.read(in));
         // The encoding of a version without history files ends here, before the disk sizes.
         return in.available() == 0
                 ? rebalance
@@ -99,7 +87,7 @@ final class RebalanceCodec {
                 in.readInt(),
                 in.readLong(),
                 MoveState.valueOf(in.readUTF()),
-                ShardGroupRpcCodec.readString(in),
+                STRING.read(in),
                 0);
     }
 
@@ -107,26 +95,20 @@ final class RebalanceCodec {
         return new GroupShare(in.readInt(), in.readInt(), in.readLong(), in.readInt(), in.readLong(), 0, 0);
     }
 
-    static void writeNumbers(DataOutputStream out, List<Integer> numbers) throws IOException {
-        writeList(out, numbers, out::writeInt);
+    private static void writeMove(DataOutputStream out, Move move) throws IOException {
+        out.writeInt(move.shard());
+        out.writeInt(move.from());
+        out.writeInt(move.to());
+        out.writeLong(move.bytes());
+        out.writeUTF(move.state().name());
+        STRING.write(out, move.reason());
     }
 
-    static List<Integer> readNumbers(DataInputStream in) throws IOException {
-        return readList(in, in::readInt);
-    }
-
-    private static <T> void writeList(DataOutputStream out, List<T> elements, Writer<T> writer) throws IOException {
-        out.writeInt(elements.size());
-        for (T element : elements) {
-            writer.write(element);
-        }
-    }
-
-    private static <T> List<T> readList(DataInputStream in, Reader<T> reader) throws IOException {
-        List<T> elements = new ArrayList<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            elements.add(reader.read());
-        }
-        return List.copyOf(elements);
+    private static void writeShare(DataOutputStream out, GroupShare share) throws IOException {
+        out.writeInt(share.group());
+        out.writeInt(share.shards());
+        out.writeLong(share.bytes());
+        out.writeInt(share.plannedShards());
+        out.writeLong(share.plannedBytes());
     }
 }

@@ -7,17 +7,16 @@ import io.synap.server.cluster.rebalance.Rebalance.State;
 import io.synap.server.cluster.rebalance.RebalancePlan.GroupShare;
 import io.synap.server.cluster.rebalance.RebalancePlan.Move;
 import io.synap.server.cluster.rebalance.RebalancePlan.MoveState;
+import io.synap.server.cluster.rebalance.RebalanceRpcs.StartRebalanceRequest;
 import io.synap.server.cluster.sharding.ShardGroupAdmin;
 import io.synap.server.cluster.sharding.ShardGroupAdmin.GroupOverview;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.cluster.sharding.ShardSizeReport;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -39,9 +38,6 @@ import org.slf4j.LoggerFactory;
  * and a joining group therefore only drop the pending moves.
  */
 public final class RebalanceCoordinator {
-    static final String START_RPC = "start rebalance";
-    static final String STATUS_RPC = "rebalance status";
-    static final String CANCEL_RPC = "cancel rebalance";
 
     private static final Logger LOG = LoggerFactory.getLogger(RebalanceCoordinator.class);
     private static final long INTERVAL_MILLIS = 500;
@@ -81,10 +77,10 @@ public final class RebalanceCoordinator {
      */
     public static MetricSource start(ShardGroupRpcClient rpc, ShardGroupAdmin admin, boolean isAutomatic) {
         RebalanceCoordinator coordinator = new RebalanceCoordinator(rpc, admin, isAutomatic);
-        rpc.registerHandler(START_RPC, coordinator::handleStart);
-        rpc.registerHandler(STATUS_RPC, _ -> coordinator.respondAfterCommit(coordinator.store.get()));
+        rpc.registerHandler(RebalanceRpcs.START, coordinator::handleStart);
+        rpc.registerHandler(RebalanceRpcs.STATUS, _ -> coordinator.respondAfterCommit(coordinator.store.get()));
         rpc.registerHandler(
-                CANCEL_RPC,
+                RebalanceRpcs.CANCEL,
                 _ -> coordinator.respondAfterCommit(
                         coordinator.store.change(last -> last.isRunning() ? last.withState(State.CANCELLED) : last)));
         var _ = rpc.tryRunInBackground(coordinator::run);
@@ -94,12 +90,11 @@ public final class RebalanceCoordinator {
     /**
      * Plans and starts a rebalance. A running rebalance continues if it has the same groups, and is replaced otherwise.
      */
-    private Body handleStart(DataInputStream in) throws IOException, InterruptedException {
+    private Rebalance handleStart(StartRebalanceRequest request) throws IOException, InterruptedException {
         List<Integer> drainedGroups =
-                RebalanceCodec.readNumbers(in).stream().distinct().sorted().toList();
-        boolean isDryRun = in.readBoolean();
+                request.drainedGroups().stream().distinct().sorted().toList();
         // This throws unless all members support rebalancing.
-        node.featureLevel().use(FeatureLevel.REBALANCE, /* isMember= */ true);
+        node.featureLevel().use(RebalanceRpcs.START.featureLevel(), /* isMember= */ true);
         List<Integer> groupNumbers = allGroups();
         if (!groupNumbers.containsAll(drainedGroups) || drainedGroups.containsAll(groupNumbers)) {
             throw new SynapException(
@@ -112,7 +107,7 @@ public final class RebalanceCoordinator {
             throw new SynapException(ErrorCode.CLUSTER_REFUSED, e.getMessage() + "; nothing was moved");
         }
         RebalancePlan plan = RebalancePlanner.plan(distribution, drainedGroups);
-        if (isDryRun) {
+        if (request.isDryRun()) {
             return respondAfterCommit(
                     new Rebalance(0, State.PLANNED, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, ""));
         }
@@ -126,9 +121,9 @@ public final class RebalanceCoordinator {
                         last.id() + 1, state, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, "")));
     }
 
-    private Body respondAfterCommit(Rebalance rebalance) throws IOException, InterruptedException {
+    private Rebalance respondAfterCommit(Rebalance rebalance) throws IOException, InterruptedException {
         rpc.awaitCommitted();
-        return out -> RebalanceCodec.write(out, rebalance);
+        return rebalance;
     }
 
     private void run() throws InterruptedException {

@@ -3,10 +3,7 @@ package io.synap.server.cluster.rebalance;
 import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.node.SystemRecordService;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -51,8 +48,7 @@ final class RebalanceStore {
             return Rebalance.NONE;
         }
         try {
-            return RebalanceCodec.read(
-                    new DataInputStream(new ByteArrayInputStream(record.value().toArray())));
+            return RebalanceCodec.REBALANCE.decode(record.value().toArray());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -65,7 +61,7 @@ final class RebalanceStore {
             Rebalance current = get();
             Rebalance next = change.apply(current);
             if (!next.equals(current)) {
-                Bytes encoded = Bytes.of(ShardGroupRpcCodec.encode(out -> RebalanceCodec.write(out, next)));
+                Bytes encoded = Bytes.of(RebalanceCodec.REBALANCE.encode(next));
                 GlobalStateSync.await(records.put(RECORD, encoded, SystemRecordService.ANY_VERSION));
             }
             return next;

@@ -7,8 +7,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShareTopicsRequest;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.value.NativeByteString;
@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -28,12 +29,6 @@ import java.util.Set;
  * of, so that its partitions can be in different groups.
  */
 public final class ColocationRules {
-
-    /**
-     * The RPC that asks group 1 to share topics. It carries the topic names, and the number of a group that must
-     * receive copies of all shared topics, or 0.
-     */
-    public static final String SHARE_TOPICS = "share topics";
 
     /**
      * A set of shards that must stay in one shard group.
@@ -60,8 +55,8 @@ public final class ColocationRules {
 
     /** Whether all groups are known to understand shared topics. */
     public static boolean canShareTopics(ShardGroupTopology topology) {
-        return topology.supportsLevel(topology.ownGroup(), FeatureLevel.SHARED_TOPICS)
-                && topology.otherGroupsSupportLevel(FeatureLevel.SHARED_TOPICS);
+        int level = MigrationRpcs.SHARE_TOPICS.featureLevel();
+        return topology.supportsLevel(topology.ownGroup(), level) && topology.otherGroupsSupportLevel(level);
     }
 
     /**
@@ -96,7 +91,11 @@ public final class ColocationRules {
                         ? "group " + target + " does not get the shared topics: "
                         : "the topic '" + topics.iterator().next() + "' also uses other shards and cannot be shared: ");
         try {
-            var _ = topology.scatterGather().call(ShardGroupTopology.FIRST, SHARE_TOPICS, shareRequest(topics, target));
+            var _ = topology.scatterGather()
+                    .call(
+                            ShardGroupTopology.FIRST,
+                            MigrationRpcs.SHARE_TOPICS,
+                            new ShareTopicsRequest(List.copyOf(topics), target, Optional.empty()));
         } catch (RpcRefusedException e) {
             throw new RpcRefusedException(refusal + e.getMessage());
         } catch (SynapException e) {
@@ -106,14 +105,6 @@ public final class ColocationRules {
                     ? new RpcRefusedException(refusal + e.getMessage())
                     : new IOException(refusal + e.getMessage(), e);
         }
-    }
-
-    /** The body of {@link #SHARE_TOPICS}. */
-    public static byte[] shareRequest(Set<Bytes> topics, int target) throws IOException {
-        return ShardGroupRpcCodec.encode(out -> {
-            ShardGroupRpcCodec.writeNames(out, topics);
-            out.writeInt(target);
-        });
     }
 
     /**

@@ -1,14 +1,15 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -35,13 +36,11 @@ public final class GlobalStateSync {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(GlobalStateSync.class);
-    private static final long ROUND_MILLIS = 250;
+    private static final Duration ROUND_INTERVAL = Duration.ofMillis(250);
     private static final int ROUNDS_PER_PULL = 4;
     private static final int FAILURES_PER_WARNING = 300;
     /** Fewer failures in a row are normal during an election. */
     private static final int FAILURES_BEFORE_WARNING = 10;
-
-    private static final String PULL_RPC_PREFIX = "pull ";
 
     private final ShardGroupRpcClient rpc;
     private final DataNode node;
@@ -74,23 +73,25 @@ public final class GlobalStateSync {
     /**
      * Registers the task with which the leader of any other group pulls a subject from group 1. Several threads may run
      * the task concurrently.
+     *
+     * @param pullRpc the RPC with which {@link #notifyGroups} triggers the task
      */
-    public void onPull(String subject, Task pull) {
+    public void onPull(String subject, ShardGroupRpc<NoBody, NoBody> pullRpc, Task pull) {
         ShardGroupHints.PollSchedule schedule = rpc.hints().schedule(ShardGroupTopology.FIRST);
         tasks.add(new PeriodicSync(subject, ROUNDS_PER_PULL, () -> {
             // The schedule skips the pull while group 1 is known to be unchanged since the last completed pull.
             if (schedule.tryBegin()
                     && shouldPull()
-                    && node.groups().supportsLevel(ShardGroupTopology.FIRST, FeatureLevel.SHARED_STATE)) {
+                    && node.groups().supportsLevel(ShardGroupTopology.FIRST, pullRpc.featureLevel())) {
                 pull.run();
                 schedule.complete();
             }
         }));
-        rpc.registerHandler(PULL_RPC_PREFIX + subject, _ -> {
+        rpc.registerHandler(pullRpc, _ -> {
             if (shouldPull()) {
                 pull.run();
             }
-            return Body.NONE;
+            return NoBody.INSTANCE;
         });
     }
 
@@ -99,15 +100,15 @@ public final class GlobalStateSync {
     }
 
     /** Asks each reachable group to pull a subject, and blocks until each has responded. */
-    public void notifyGroups(String subject) {
+    public void notifyGroups(String subject, ShardGroupRpc<NoBody, NoBody> pullRpc) {
         List<Integer> groups = new ArrayList<>(node.groups().otherGroups());
         groups.removeIf(group ->
-                node.groups().leader(group) == null || !node.groups().supportsLevel(group, FeatureLevel.SHARED_STATE));
+                node.groups().leader(group) == null || !node.groups().supportsLevel(group, pullRpc.featureLevel()));
         groups.addFirst(rpc.ownGroupNumber());
         groups.removeIf(group -> group == ShardGroupTopology.FIRST);
         for (int group : groups) {
             try {
-                var _ = rpc.call(group, PULL_RPC_PREFIX + subject, Body.NONE);
+                var _ = rpc.call(group, pullRpc, NoBody.INSTANCE);
             } catch (IOException | SynapException e) {
                 LOG.warn("group {} has not received the {}; will retry: {}", group, subject, e.getMessage());
             }
@@ -115,8 +116,9 @@ public final class GlobalStateSync {
     }
 
     /** Sends an idempotent RPC to the leader of group 1, see {@link ShardGroupRpcClient#callWithRetry}. */
-    public DataInputStream callFirstGroup(String rpcName, Body body) throws InterruptedException {
-        return rpc.callWithRetry(() -> ShardGroupTopology.FIRST, LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpcName, body);
+    public <Q, R> R callFirstGroup(ShardGroupRpc<Q, R> declaration, Q request) throws InterruptedException {
+        return rpc.callWithRetry(
+                () -> ShardGroupTopology.FIRST, LeaderTracker.LEADER_WAIT_MILLIS_MAX, declaration, () -> request);
     }
 
     /** Waits for a commit, and rethrows its {@link SynapException} if it fails. */
@@ -138,7 +140,7 @@ public final class GlobalStateSync {
                 for (PeriodicSync periodic : tasks) {
                     periodic.runIfDue(round);
                 }
-                Thread.sleep(ROUND_MILLIS);
+                node.scheduler().sleep(ROUND_INTERVAL);
             }
         });
     }

@@ -3,6 +3,7 @@ package io.synap.server.cluster.sharding;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.GroupRecognition;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -55,7 +56,7 @@ final class GroupCopyGuard {
      *
      * @throws IOException if it may not; an {@link RpcRefusedException} if this group is a copy
      */
-    void admit(int group, String rpcName, ShardLeaderClient client) throws IOException {
+    void admit(int group, ShardGroupRpc<?, ?> rpc, ShardLeaderClient client) throws IOException {
         if (recognition.isRecognizedBy(group)
                 || group == clientFactory.topology().self()) {
             return;
@@ -66,7 +67,7 @@ final class GroupCopyGuard {
         }
         // A group that is known to be a copy still sends status polls, and so repeats the check. The result changes if
         // an operator adds the copy in place of the original.
-        boolean isPoll = rpcName.equals(ShardGroupStatus.REQUEST);
+        boolean isPoll = rpc.equals(TopologyRpcs.STATUS);
         if (recognition.isCopy() && !isPoll) {
             throw new RpcRefusedException(recognition.notice());
         }

@@ -5,13 +5,14 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.replication.tiering.IncomingHistoryFile;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.cluster.sharding.MigrationRpcs.FileChunkRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.FileInventory;
+import io.synap.server.cluster.sharding.MigrationRpcs.HistoryFilesRequest;
 import io.synap.server.core.node.DataNode;
-import java.io.DataInputStream;
+import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,11 +24,6 @@ import org.slf4j.LoggerFactory;
  * side.
  */
 final class MigrationFileReceiver implements AutoCloseable {
-    static final String MISSING_FILES_RPC = "missing history files";
-    static final String CHUNK_RPC = "piece of history file";
-
-    /** The RPCs that followers serve too. */
-    static final Set<String> FOLLOWER_RPCS = Set.of(MISSING_FILES_RPC, CHUNK_RPC);
 
     /**
      * The migration step (the sequence of the last migration operation) that every member has applied already. It is
@@ -56,32 +52,27 @@ final class MigrationFileReceiver implements AutoCloseable {
      * Responds with the spare disk space and the requested files that this member lacks. It first waits until the
      * member has applied the operation that protects these files from deletion, so that none disappears afterwards.
      */
-    Body listMissingFiles(DataInputStream in) throws IOException, InterruptedException {
-        committer.awaitApplied(in.readInt(), in.readLong());
+    FileInventory listMissingFiles(HistoryFilesRequest request) throws IOException, InterruptedException {
+        committer.awaitApplied(request.shard(), request.fencingToken());
         DiskHistoryFileStore store = store();
-        List<HistoryFileId> missing = ShardGroupRpcCodec.readHistoryFileIds(in).stream()
+        List<HistoryFileId> missing = request.fileIds().stream()
                 .filter(fileId -> !store.isStored(fileId))
                 .toList();
-        return out -> {
-            out.writeLong(store.spareDiskBytes());
-            ShardGroupRpcCodec.writeHistoryFileIds(out, missing);
-        };
+        return new FileInventory(store.spareDiskBytes(), missing);
     }
 
     /** Writes a chunk of a file. The last chunk is acknowledged only after the file is verified and durable. */
-    Body receiveChunk(DataInputStream in) throws IOException {
-        Transfer transfer = transfers.get(in.readInt());
-        HistoryFileId fileId = ShardGroupRpcCodec.readHistoryFileIds(in).getFirst();
-        boolean isLeaving = in.readBoolean();
-        long size = in.readLong();
-        long position = in.readLong();
+    NoBody receiveChunk(FileChunkRequest request) throws IOException {
+        Transfer transfer = transfers.get(request.shard());
+        long size = request.fileBytes();
         // During the cutover the source no longer serves the shard, so the migration must finish, and its files may use
         // the disk reserve.
-        if (position == 0 && !isLeaving && size > store().spareDiskBytes()) {
+        if (request.position() == 0 && !request.isInCutover() && size > store().spareDiskBytes()) {
             throw noSpace(size);
         }
-        transfer.write(fileId, size, position, in.readAllBytes());
-        return Body.NONE;
+        transfer.write(
+                request.fileId(), size, request.position(), request.content().toArray());
+        return NoBody.INSTANCE;
     }
 
     /** Deletes the partial files of shards whose migration has ended. */

@@ -1,17 +1,20 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.engine.Shard;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.ShardControlOperation.RetainHistoryFiles;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.replication.tiering.OutgoingHistoryFile;
+import io.synap.server.cluster.sharding.MigrationRpcs.FileChunkRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.FileInventory;
+import io.synap.server.cluster.sharding.MigrationRpcs.HistoryFilesRequest;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -21,7 +24,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -114,7 +116,7 @@ final class MigrationFileSender {
                     long neededBytes = 0;
                     long usableDiskBytes = 0;
                     for (List<HistoryFileId> batch : batches) {
-                        Inventory inventory = fetchInventory(voter, MigrationFileReceiver.ANY_STEP, batch);
+                        FileInventory inventory = fetchInventory(voter, MigrationFileReceiver.ANY_STEP, batch);
                         neededBytes += inventory.missing().stream()
                                 .mapToLong(store()::fileBytes)
                                 .sum();
@@ -186,17 +188,9 @@ final class MigrationFileSender {
         return sent;
     }
 
-    /** A voter's usable disk space, and the requested files that it lacks. */
-    private record Inventory(long usableDiskBytes, List<HistoryFileId> missing) {}
-
-    private Inventory fetchInventory(ShardLeaderClient voter, long fencingToken, List<HistoryFileId> fileIds)
+    private FileInventory fetchInventory(ShardLeaderClient voter, long fencingToken, List<HistoryFileId> fileIds)
             throws IOException {
-        DataInputStream in = voter.call(MigrationFileReceiver.MISSING_FILES_RPC, out -> {
-            out.writeInt(shard.index());
-            out.writeLong(fencingToken);
-            ShardGroupRpcCodec.writeHistoryFileIds(out, fileIds);
-        });
-        return new Inventory(in.readLong(), ShardGroupRpcCodec.readHistoryFileIds(in));
+        return voter.call(MigrationRpcs.MISSING_FILES, new HistoryFilesRequest(shard.index(), fencingToken, fileIds));
     }
 
     private void send(ShardLeaderClient voter, HistoryFileId fileId) throws IOException {
@@ -213,22 +207,16 @@ final class MigrationFileSender {
         try (file) {
             byte[] buffer = new byte[ShardMigrationCommitter.CHUNK_BYTES_MAX];
             for (long sent = 0; sent < file.size(); ) {
-                long position = sent;
-                int length = file.read(position, buffer, 0, buffer.length);
+                int length = file.read(sent, buffer, 0, buffer.length);
                 if (Thread.currentThread().isInterrupted()) {
                     throw new InterruptedIOException("the migration has ended");
                 } else if (length <= 0) {
                     throw new IOException(store().path(fileId) + " is truncated");
                 }
-                var _ = voter.call(MigrationFileReceiver.CHUNK_RPC, out -> {
-                    out.writeInt(shard.index());
-                    ShardGroupRpcCodec.writeHistoryFileIds(out, List.of(fileId));
-                    // This flag tells the voter that the cutover has begun.
-                    out.writeBoolean(!shard.isServed());
-                    out.writeLong(file.size());
-                    out.writeLong(position);
-                    out.write(buffer, 0, length);
-                });
+                Bytes content = Bytes.of(length == buffer.length ? buffer : Arrays.copyOf(buffer, length));
+                var _ = voter.call(
+                        MigrationRpcs.FILE_CHUNK,
+                        new FileChunkRequest(shard.index(), fileId, !shard.isServed(), file.size(), sent, content));
                 sent += length;
             }
         }
@@ -237,8 +225,7 @@ final class MigrationFileSender {
     /** Runs the task in parallel on all voters that have not failed, and returns the highest result. */
     private int runOnVoters(boolean sendsHeartbeats, VoterTask task) throws IOException, InterruptedException {
         List<ClusterMember> voters = fetchVotersAndCheckFeatureLevel();
-        ExecutorService threads = Executors.newThreadPerTaskExecutor(
-                Thread.ofPlatform().name("synap-move-files-", 0).daemon().factory());
+        ExecutorService threads = FanOutPool.open(node.scheduler(), "synap-move-files", voters.size());
         try (threads) {
             Map<ClusterMember, Future<Integer>> results = new LinkedHashMap<>();
             voters.stream()
@@ -262,9 +249,10 @@ final class MigrationFileSender {
 
     private List<ClusterMember> fetchVotersAndCheckFeatureLevel() throws IOException {
         ShardGroupStatus status = ShardGroupStatus.fetch(target);
-        if (status.featureLevel() < FeatureLevel.HISTORY) {
+        int level = MigrationRpcs.FILE_CHUNK.featureLevel();
+        if (status.featureLevel() < level) {
             throw new IOException("shard " + shard.index() + " has history files, and group " + targetGroup
-                    + " does not have feature level " + FeatureLevel.HISTORY
+                    + " does not have feature level " + level
                     + "; upgrade and start all of its members");
         }
         return status.members();

@@ -17,10 +17,13 @@ import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.log.WalTailer;
+import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardResponse;
+import io.synap.server.cluster.sharding.MigrationRpcs.HistoryFilesRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShardChunkRequest;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -141,25 +144,20 @@ final class MigrationSource {
         // has executed.
         committer.commit(isLeaving ? 1L << shardIndex : -1L, operations -> checkCanMigrate(initialPlacement));
         acceptedFeatureLevel = node.featureLevel().inUse();
-        DataInputStream beginResponse = sendBeginRequest(leaving.epoch() - 1, isLeaving, shard);
-        fencingToken = beginResponse.readLong();
+        BeginShardResponse beginResponse = sendBeginRequest(leaving.epoch() - 1, isLeaving, shard);
+        fencingToken = beginResponse.fencingToken();
         if (fencingToken == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
             throw new RpcRefusedException("group " + targetGroup + " knows of later moves of shard " + shardIndex
                     + "; one of the groups has the data of an earlier time");
         }
-        // The second field of the response is the shard's migration count on the target.
         if (fencingToken == MigrationTarget.ALREADY_MIGRATED
-                && beginResponse.available() > 0
-                && MigrationTarget.isAfterTakeOver(beginResponse.readLong(), leaving)) {
+                && MigrationTarget.isAfterTakeOver(beginResponse.ownershipEpoch(), leaving)) {
             // The target's migration count shows a take-over: an operator assigned the shard without its data. Keep the
             // local data as a superseded copy.
             committer.supersede(shardIndex, leaving, targetGroup);
             return;
         }
-        // The third field tells whether the shard has left the target again.
-        if (fencingToken == MigrationTarget.ALREADY_MIGRATED
-                && beginResponse.available() > 0
-                && beginResponse.readBoolean()) {
+        if (fencingToken == MigrationTarget.ALREADY_MIGRATED && beginResponse.hasLeft()) {
             if (!node.featureLevel().allows(FeatureLevel.SUPERSEDED_SHARDS)) {
                 // An older Synap version does not know superseded copies. It would serve this one, and later delete it
                 // with the writes that it had accepted.
@@ -218,24 +216,19 @@ final class MigrationSource {
         }
     }
 
-    /**
-     * Asks the target to start receiving the shard. The response has the fencing token or {@code ALREADY_MIGRATED}, the
-     * target's migration count, and whether the shard has left the target again. Older versions omit the last two
-     * fields.
-     *
-     * @param ownershipEpoch the shard's migration count before this migration
-     */
-    private DataInputStream sendBeginRequest(long ownershipEpoch, boolean isLeaving, Shard shard) throws IOException {
-        return target.call(MigrationTarget.BEGIN_RPC, out -> {
-            out.writeInt(shardIndex);
-            out.writeInt(node.groups().ownGroup());
-            out.writeLong(ownershipEpoch);
-            out.writeBoolean(isLeaving);
-            out.writeLong(shard.usedBytes());
-            out.writeLong(node.time().now());
-            out.writeInt(acceptedFeatureLevel);
-            out.writeLong(estimateHeapBytes(shard));
-        });
+    private BeginShardResponse sendBeginRequest(long ownershipEpoch, boolean isLeaving, Shard shard)
+            throws IOException {
+        return target.call(
+                MigrationRpcs.BEGIN_SHARD,
+                new BeginShardRequest(
+                        shardIndex,
+                        node.groups().ownGroup(),
+                        ownershipEpoch,
+                        isLeaving,
+                        shard.usedBytes(),
+                        node.time().now(),
+                        acceptedFeatureLevel,
+                        estimateHeapBytes(shard)));
     }
 
     /** Estimates the shard's heap usage, excluding consumers and object names. */
@@ -262,14 +255,14 @@ final class MigrationSource {
                 sentBytes = addReadableOperations(tailer, Long.MAX_VALUE);
                 sendAndLoad(MigrationTarget.THEN_LOAD);
             }
-            long cutoverStartNanos = System.nanoTime();
+            long cutoverStartNanos = node.scheduler().nanoTime();
             awaitAndAddOperationsUntil(tailer, startCutover(initialPlacement, leaving));
             sendAndLoad(MigrationTarget.THEN_SERVE);
             LOG.info(
                     "shard {} has moved to group {}; its requests waited for {} ms",
                     shardIndex,
                     targetGroup,
-                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutoverStartNanos));
+                    node.scheduler().millisSince(cutoverStartNanos));
         } finally {
             log.retentionHolds().release(holdName);
         }
@@ -389,12 +382,8 @@ final class MigrationSource {
         if (node.role() != ReplicationRole.PRIMARY) {
             throw new IOException("this server is not the leader any more");
         }
-        fencingToken = target.call(MigrationTarget.HOLD_RPC, out -> {
-                    out.writeInt(shardIndex);
-                    out.writeLong(fencingToken);
-                    ShardGroupRpcCodec.writeHistoryFileIds(out, fileIds);
-                })
-                .readLong();
+        fencingToken =
+                target.call(MigrationRpcs.HOLD_FILES, new HistoryFilesRequest(shardIndex, fencingToken, fileIds));
         return fencingToken;
     }
 
@@ -415,14 +404,9 @@ final class MigrationSource {
         if (node.engine().shard(shardIndex).isServed()) {
             checkFeatureLevelUnchanged();
         }
-        fencingToken = target.call(MigrationTarget.CHUNK_RPC, out -> {
-                    out.writeInt(shardIndex);
-                    out.writeLong(fencingToken);
-                    out.writeByte(action);
-                    out.writeLong(sequence);
-                    out.write(RawMemory.toArray(chunk.address(), chunkBytes));
-                })
-                .readLong();
+        Bytes frames = Bytes.of(RawMemory.toArray(chunk.address(), chunkBytes));
+        fencingToken = target.call(
+                MigrationRpcs.SHARD_CHUNK, new ShardChunkRequest(shardIndex, fencingToken, action, sequence, frames));
         chunkBytes = 0;
     }
 }

@@ -8,12 +8,16 @@ import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardResponse;
+import io.synap.server.cluster.sharding.MigrationRpcs.HistoryFilesRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShardChunkRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShardRecoveryRequest;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import java.io.DataInputStream;
+import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -39,23 +43,13 @@ import org.slf4j.LoggerFactory;
  */
 final class MigrationTarget {
 
-    static final String BEGIN_RPC = "begin shard";
-    static final String CHUNK_RPC = "piece of shard";
-    static final String HOLD_RPC = "hold history files";
-
-    static final String TAKE_OVER_RPC = "take over shards";
-    static final String DISCARD_RPC = "discard superseded shards";
-
     /**
      * The minimum jump of a shard's migration count in a take-over. A normal migration adds only 1, so a jump of this
      * size identifies a take-over.
      */
     private static final long TAKE_OVER_EPOCH_JUMP = 1 << 16;
 
-    /**
-     * The response to {@link #BEGIN_RPC} if this group has already received the shard. It is followed by the shard's
-     * migration count, and by whether the shard has left this group again; earlier versions omit both.
-     */
+    /** Replaces the fencing token in a {@link BeginShardResponse} if this group has already received the shard. */
     static final long ALREADY_MIGRATED = -1;
 
     /** The actions after a chunk: only store it, load all stored chunks, or load them and serve the shard. */
@@ -91,30 +85,27 @@ final class MigrationTarget {
 
     private void restartTimeouts() {
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            lastRequestNanos.set(shard, System.nanoTime());
+            lastRequestNanos.set(shard, node.scheduler().nanoTime());
         }
     }
 
     /** Starts or restarts a migration. Any data already received for the shard is discarded, except history files. */
-    Body handleBegin(DataInputStream in) throws IOException, InterruptedException {
-        int shardIndex = in.readInt();
-        // The two fields are the source group and the shard's migration count there.
-        ShardPlacement arriving = new ShardPlacement(State.ARRIVING, in.readInt(), in.readLong());
-        boolean isResumingCutover = in.readBoolean();
-        long bytes = in.readLong();
-        long sourceTimeMillis = in.readLong();
-        int sourceFeatureLevel = in.readInt();
-        // Earlier versions do not send the heap estimate.
-        long heapBytes = in.available() > 0 ? in.readLong() : 0;
+    BeginShardResponse handleBegin(BeginShardRequest request) throws IOException, InterruptedException {
+        int shardIndex = request.shard();
+        ShardPlacement arriving = new ShardPlacement(State.ARRIVING, request.sourceGroup(), request.ownershipEpoch());
         Shard shard = node.engine().shard(shardIndex);
         // Skip the capacity checks during a cutover, because no other group can serve the shard.
-        if (isResumingCutover) {
+        if (request.isResumingCutover()) {
             shardsReceivingImage.remove(shardIndex);
         } else {
-            checkCanAcceptShard(bytes - shard.usedBytes(), heapBytes, sourceTimeMillis, sourceFeatureLevel);
+            checkCanAcceptShard(
+                    request.usedBytes() - shard.usedBytes(),
+                    request.heapBytes(),
+                    request.timeMillis(),
+                    request.featureLevel());
             shardsReceivingImage.add(shardIndex);
         }
-        lastRequestNanos.set(shardIndex, System.nanoTime());
+        lastRequestNanos.set(shardIndex, node.scheduler().nanoTime());
         long[] fencingToken = {ALREADY_MIGRATED};
         long[] ownershipEpoch = new long[1];
         boolean[] hasLeft = new boolean[1];
@@ -140,11 +131,7 @@ final class MigrationTarget {
                 fencingToken[0] = shard.lastMigrationSequence();
             }
         });
-        return out -> {
-            out.writeLong(fencingToken[0]);
-            out.writeLong(ownershipEpoch[0]);
-            out.writeBoolean(hasLeft[0]);
-        };
+        return new BeginShardResponse(fencingToken[0], ownershipEpoch[0], hasLeft[0]);
     }
 
     /**
@@ -180,22 +167,21 @@ final class MigrationTarget {
      * Commits a hold on history files, which keeps the members from deleting them. A request without files only resets
      * the idle timeout.
      */
-    Body handleHoldHistoryFiles(DataInputStream in) throws IOException, InterruptedException {
-        int shardIndex = in.readInt();
-        long expectedFencingToken = in.readLong();
-        List<HistoryFileId> fileIds = ShardGroupRpcCodec.readHistoryFileIds(in);
+    long handleHoldHistoryFiles(HistoryFilesRequest request) throws IOException, InterruptedException {
+        int shardIndex = request.shard();
+        List<HistoryFileId> fileIds = request.fileIds();
         Shard shard = node.engine().shard(shardIndex);
         long[] fencingToken = new long[1];
-        node.featureLevel().use(FeatureLevel.HISTORY, /* isMember= */ true);
+        node.featureLevel().use(MigrationRpcs.HOLD_FILES.featureLevel(), /* isMember= */ true);
         committer.commit(1L << shardIndex, operations -> {
-            var _ = requireArrivingWithToken(shard, expectedFencingToken);
+            var _ = requireArrivingWithToken(shard, request.fencingToken());
             if (!fileIds.isEmpty()) {
                 operations.execute(shardIndex, new ShardControlOperation.RetainHistoryFiles(fileIds));
             }
             fencingToken[0] = shard.lastMigrationSequence();
-            lastRequestNanos.set(shardIndex, System.nanoTime());
+            lastRequestNanos.set(shardIndex, node.scheduler().nanoTime());
         });
-        return out -> out.writeLong(fencingToken[0]);
+        return fencingToken[0];
     }
 
     private ShardPlacement requireArrivingWithToken(Shard shard, long fencingToken) throws IOException {
@@ -211,12 +197,10 @@ final class MigrationTarget {
      * Stores the next chunk. Depending on the request's action, it then loads the stored chunks and starts serving the
      * shard.
      */
-    Body handleChunk(DataInputStream in) throws IOException, InterruptedException {
-        int shardIndex = in.readInt();
-        long expectedFencingToken = in.readLong();
-        int action = in.readByte();
-        long sequence = in.readLong();
-        Bytes chunk = Bytes.of(in.readNBytes(ShardMigrationCommitter.CHUNK_BYTES_MAX));
+    long handleChunk(ShardChunkRequest request) throws IOException, InterruptedException {
+        int shardIndex = request.shard();
+        int action = request.action();
+        Bytes chunk = request.frames();
         // Check the disk space only for chunks that are known to precede the cutover. The cutover must finish, so it
         // may use the log's disk reserve.
         if (action == THEN_LOAD || (action == THEN_NOTHING && shardsReceivingImage.contains(shardIndex))) {
@@ -228,12 +212,12 @@ final class MigrationTarget {
         Shard shard = node.engine().shard(shardIndex);
         long[] fencingToken = new long[1];
         committer.commit(1L << shardIndex, operations -> {
-            ShardPlacement current = requireArrivingWithToken(shard, expectedFencingToken);
+            ShardPlacement current = requireArrivingWithToken(shard, request.fencingToken());
             if (chunk.length() > 0) {
                 operations.execute(shardIndex, new ShardControlOperation.MigrationChunk(chunk));
             }
             if (action != THEN_NOTHING) {
-                operations.execute(shardIndex, new ShardControlOperation.LoadMigrationChunks(sequence));
+                operations.execute(shardIndex, new ShardControlOperation.LoadMigrationChunks(request.sequence()));
             }
             if (action == THEN_SERVE) {
                 // Group 0 means that no other group is involved any more.
@@ -243,12 +227,12 @@ final class MigrationTarget {
                                 new ShardPlacement(State.SERVED, 0, current.epoch() + 1)));
             }
             fencingToken[0] = shard.lastMigrationSequence();
-            lastRequestNanos.set(shardIndex, System.nanoTime());
+            lastRequestNanos.set(shardIndex, node.scheduler().nanoTime());
         });
         if (action == THEN_SERVE) {
             LOG.info("this group serves shard {}", shardIndex);
         }
-        return out -> out.writeLong(fencingToken[0]);
+        return fencingToken[0];
     }
 
     /**
@@ -274,9 +258,9 @@ final class MigrationTarget {
      * but are marked as taken over too: a lost group may have acquired one after the backup, and if that group returns,
      * its higher migration count must not discard the writes made here.
      */
-    Body handleTakeOver(DataInputStream in, RestoredGroupFence fence) throws IOException, InterruptedException {
-        long shards = in.readLong();
-        List<Integer> lostGroups = ShardGroupRpcCodec.readGroupNumbers(in);
+    NoBody handleTakeOver(ShardRecoveryRequest request, RestoredGroupFence fence)
+            throws IOException, InterruptedException {
+        long shards = request.shards();
         ShardPlacement served = takeOverPlacement(node);
         int[] emptyShardCount = new int[1];
         committer.commit(shards, operations -> {
@@ -299,16 +283,15 @@ final class MigrationTarget {
         LOG.warn("this group has taken over {} without data", Plural.of(emptyShardCount[0], "shard"));
         // A restored group serves only after it has compared shard ownership with all other groups. Stop waiting for
         // the lost groups.
-        fence.markReconciled(lostGroups);
-        return Body.NONE;
+        fence.markReconciled(request.lostGroups());
+        return NoBody.INSTANCE;
     }
 
     /**
      * Removes all superseded shards atomically, and responds with their count. The request lists the shards that have
      * an owner; a superseded shard without one causes a refusal.
      */
-    Body handleDiscardSuperseded(DataInputStream in) throws IOException, InterruptedException {
-        long ownedShardMask = in.readLong();
+    int handleDiscardSuperseded(long ownedShardMask) throws IOException, InterruptedException {
         Map<Integer, ShardPlacement> removed = new TreeMap<>();
         committer.commit(-1L, operations -> {
             for (int shardIndex = 0; shardIndex < HashSlots.SHARDS; shardIndex++) {
@@ -326,7 +309,7 @@ final class MigrationTarget {
                     (shardIndex, away) -> operations.execute(shardIndex, new ShardControlOperation.SetPlacement(away)));
         });
         LOG.warn("this group has discarded its copies of the shards {}", removed.keySet());
-        return out -> out.writeInt(removed.size());
+        return removed.size();
     }
 
     /**
@@ -337,7 +320,7 @@ final class MigrationTarget {
         for (int shardIndex = 0; shardIndex < HashSlots.SHARDS; shardIndex++) {
             ShardPlacement current = node.engine().shard(shardIndex).placement();
             if (current.state() == State.ARRIVING
-                    && System.nanoTime() - lastRequestNanos.get(shardIndex) > IDLE_TIMEOUT_NANOS) {
+                    && node.scheduler().nanoTime() - lastRequestNanos.get(shardIndex) > IDLE_TIMEOUT_NANOS) {
                 LOG.warn("group {} has not completed the move of shard {}", current.group(), shardIndex);
                 committer.setPlacement(
                         shardIndex, current, new ShardPlacement(State.AWAY, current.group(), current.epoch()));

@@ -5,14 +5,12 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.SystemRecordService;
-import java.io.DataInputStream;
+import io.synap.server.core.rpc.RpcAttempt;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.UUID;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 
 /**
  * Detects a timed-out RPC attempt that arrives after its own retry, so that it cannot undo later writes. Thread-safe,
@@ -40,27 +38,14 @@ public final class RpcAttempts {
         this.recordName = "rpc-attempts/" + subject;
     }
 
-    /**
-     * Starts a request. The result supplies the trailer of each attempt: the request's random ID and the attempt
-     * number.
-     */
-    public static Supplier<byte[]> newRequest() {
-        long id = UUID.randomUUID().getLeastSignificantBits();
-        AtomicInteger attempt = new AtomicInteger();
-        return () -> ByteBuffer.allocate(ATTEMPT_BYTES)
-                .putLong(id)
-                .putInt(attempt.incrementAndGet())
-                .array();
-    }
-
-    /** Reads an attempt's trailer, and returns whether a later attempt of the same request has already arrived. */
-    public synchronized boolean isSuperseded(DataInputStream trailer) throws IOException, InterruptedException {
-        // Earlier versions send no id.
-        if (trailer.available() == 0) {
+    /** Records an attempt, and returns whether a later attempt of the same request has already arrived. */
+    public synchronized boolean isSuperseded(Optional<RpcAttempt> trailer) throws IOException, InterruptedException {
+        // Earlier versions do not number their attempts.
+        if (trailer.isEmpty()) {
             return false;
         }
-        long id = trailer.readLong();
-        int attempt = trailer.readInt();
+        long id = trailer.get().requestId();
+        int attempt = trailer.get().number();
         SequencedMap<Long, Integer> attempts = read();
         int latest = attempts.getOrDefault(id, 1);
         if (attempt > latest) {

@@ -4,6 +4,12 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
+import io.synap.server.cluster.sharding.MigrationRpcs.MoveShardRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShardRecoveryRequest;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,9 +21,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,19 +53,21 @@ public final class ShardGroupAdmin {
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
     /** How long a migration is retried without any response; longer than an election takes. */
-    private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(20);
 
     /** The maximum number of migration attempts that fail after they were reported as in progress. */
     private static final int FAILURES_AFTER_PROGRESS_MAX = 3;
 
-    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
     private final ShardLeaderClientFactory clientFactory;
     private final ShardGroupTopology groupTopology;
+    private final ClusterScheduler scheduler;
 
     public ShardGroupAdmin(ShardLeaderClientFactory clientFactory) {
         this.clientFactory = clientFactory;
         this.groupTopology = clientFactory.node().groups();
+        this.scheduler = clientFactory.node().scheduler();
     }
 
     /** Fetches the status of all groups from their leaders, in parallel. */
@@ -71,7 +76,7 @@ public final class ShardGroupAdmin {
         Set<Integer> numbers = new TreeSet<>(topology.others());
         numbers.add(topology.self());
         Map<Integer, ShardGroupStatus> statuses = new ConcurrentHashMap<>();
-        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService executor = FanOutPool.open(scheduler, "synap-group-status", numbers.size())) {
             numbers.forEach(group -> executor.execute(() -> fetchStatusInto(group, statuses)));
         }
         statuses.forEach((group, state) -> state.moves()
@@ -106,16 +111,14 @@ public final class ShardGroupAdmin {
                     "members are written as in cluster.nodes, such as m1@db4:15700,m2@db5:15700");
         }
         try (ShardLeaderClient firstGroupClient = clientFactory.leaderClient(ShardGroupTopology.FIRST)) {
-            return firstGroupClient
-                    .call(TopologyChangeExecutor.ADD_GROUP_RPC, out -> out.writeUTF(members))
-                    .readInt();
+            return firstGroupClient.call(TopologyRpcs.ADD_GROUP, members);
         }
     }
 
     /** Removes a group that has no shards. */
     public boolean removeGroup(int group) throws IOException {
         try (ShardLeaderClient firstGroupClient = clientFactory.leaderClient(ShardGroupTopology.FIRST)) {
-            var _ = firstGroupClient.call(TopologyChangeExecutor.REMOVE_GROUP_RPC, out -> out.writeInt(group));
+            var _ = firstGroupClient.call(TopologyRpcs.REMOVE_GROUP, group);
             return true;
         }
     }
@@ -157,7 +160,7 @@ public final class ShardGroupAdmin {
             if (lostGroups.isEmpty() || isInCutover) {
                 throw ShardMigrationScheduler.stillMoving(entry.getKey());
             }
-            sendShardRecoveryRpc(entry.getKey(), ShardMigrationScheduler.ABORT_RPC, entry.getValue(), lostGroups);
+            sendShardRecoveryRpc(entry.getKey(), MigrationRpcs.ABORT_MOVES, entry.getValue(), lostGroups);
         }
         if (!lostGroups.isEmpty()) {
             ensureNoOlderCopy(overviews, targetGroup);
@@ -166,7 +169,7 @@ public final class ShardGroupAdmin {
         // against the lost groups.
         sendShardRecoveryRpc(
                 targetGroup,
-                MigrationTarget.TAKE_OVER_RPC,
+                MigrationRpcs.TAKE_OVER,
                 lostGroups.isEmpty() ? unownedShards : ~shardsOwnedElsewhere,
                 lostGroups);
         return Long.bitCount(unownedShards);
@@ -207,7 +210,7 @@ public final class ShardGroupAdmin {
             }
         }
         // A take-over with an empty shard mask only ends the wait.
-        sendShardRecoveryRpc(requireGroup(restoredGroup), MigrationTarget.TAKE_OVER_RPC, 0, downGroups);
+        sendShardRecoveryRpc(requireGroup(restoredGroup), MigrationRpcs.TAKE_OVER, 0, downGroups);
         return 0;
     }
 
@@ -220,20 +223,15 @@ public final class ShardGroupAdmin {
                     .flatMap(state -> state.moves().keySet().stream())
                     .mapToLong(shard -> 1L << shard)
                     .reduce(0, (mask, shard) -> mask | shard);
-            return client.call(MigrationTarget.DISCARD_RPC, out -> out.writeLong(owned))
-                    .readInt();
+            return client.call(MigrationRpcs.DISCARD_SUPERSEDED, owned);
         }
     }
 
-    private void sendShardRecoveryRpc(int receiver, String rpcName, long shards, List<Integer> lostGroups)
+    private void sendShardRecoveryRpc(
+            int receiver, ShardGroupRpc<ShardRecoveryRequest, NoBody> rpc, long shards, List<Integer> lostGroups)
             throws IOException {
         try (ShardLeaderClient client = clientFactory.leaderClient(receiver)) {
-            var _ = client.call(rpcName, out -> {
-                out.writeLong(shards);
-                for (int group : lostGroups) {
-                    out.writeInt(group);
-                }
-            });
+            var _ = client.call(rpc, new ShardRecoveryRequest(shards, lostGroups));
         }
     }
 
@@ -252,15 +250,11 @@ public final class ShardGroupAdmin {
         boolean needsMigration = groupTopology.owner(shard) != requireGroup(targetGroup);
         int failuresAfterProgress = 0;
         boolean inProgress = false;
-        long lastResponseNanos = System.nanoTime();
+        Deadline deadline = scheduler.deadline(RETRY_TIMEOUT);
         for (int owner = groupTopology.owner(shard); owner != targetGroup; owner = groupTopology.owner(shard)) {
             try (ShardLeaderClient client = clientFactory.leaderClient(owner)) {
-                long migrationCount = client.call(ShardMigrationScheduler.MOVE_RPC, out -> {
-                            out.writeInt(shard);
-                            out.writeInt(targetGroup);
-                        })
-                        .readLong();
-                lastResponseNanos = System.nanoTime();
+                long migrationCount = client.call(MigrationRpcs.MOVE_SHARD, new MoveShardRequest(shard, targetGroup));
+                deadline = scheduler.deadline(RETRY_TIMEOUT);
                 inProgress = migrationCount == ShardMigrationScheduler.IN_PROGRESS;
                 if (!inProgress) {
                     groupTopology.recordPlacement(targetGroup, shard, migrationCount);
@@ -270,12 +264,11 @@ public final class ShardGroupAdmin {
                 failuresAfterProgress += inProgress ? 1 : 0;
                 inProgress = false;
                 if (e instanceof RpcRefusedException
-                        || Thread.currentThread().isInterrupted()
                         || failuresAfterProgress == FAILURES_AFTER_PROGRESS_MAX
-                        || System.nanoTime() - lastResponseNanos > RETRY_TIMEOUT_NANOS) {
+                        || deadline.isExpired()
+                        || !scheduler.trySleep(RETRY_DELAY)) {
                     throw e;
                 }
-                LockSupport.parkNanos(RETRY_NANOS);
             }
         }
         return needsMigration;

@@ -5,9 +5,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.cluster.grid.ClusterGrid;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,8 +37,6 @@ import org.slf4j.LoggerFactory;
 final class ShardGroupAnnouncer {
     /** The grid topic for hints. A hint consists of an i32 group number and an i64 revision. */
     static final String TOPIC = "group-revision";
-
-    static final String CHANGED_RPC = "group changed";
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupAnnouncer.class);
     private static final int HINT_BYTES = Integer.BYTES + Long.BYTES;
@@ -81,7 +79,7 @@ final class ShardGroupAnnouncer {
     private @Nullable PolledState announcedState;
 
     /**
-     * The cluster clock minus {@link System#nanoTime} at the last revision, in milliseconds. It changes when the clock
+     * The cluster clock minus the monotonic clock at the last revision, in milliseconds. It changes when the clock
      * is adjusted.
      */
     private long clockOffsetMillis;
@@ -108,11 +106,11 @@ final class ShardGroupAnnouncer {
      * handles its first request.
      */
     void start(ClusterGrid grid) {
-        rpc.registerHandler(CHANGED_RPC, request -> {
-            rpc.hints().invalidate(request.readInt());
+        rpc.registerHandler(TopologyRpcs.GROUP_CHANGED, group -> {
+            rpc.hints().invalidate(group);
             // Confirm the leadership first: a former leader must not acknowledge in place of its successor.
             rpc.awaitCommitted();
-            return Body.NONE;
+            return NoBody.INSTANCE;
         });
         if (!grid.isEnabled()) {
             return;
@@ -165,8 +163,8 @@ final class ShardGroupAnnouncer {
             // Poll the other groups again, because a leader's reaction to a poll depends on its own state.
             others.forEach(rpc.hints()::invalidate);
         }
-        if (changed || System.nanoTime() - publishedNanos >= HINT_INTERVAL_NANOS) {
-            publishedNanos = System.nanoTime();
+        if (changed || node.scheduler().nanoTime() - publishedNanos >= HINT_INTERVAL_NANOS) {
+            publishedNanos = node.scheduler().nanoTime();
             var _ = grid.publish(TOPIC, hint(node.groups().ownGroup(), revision));
         }
         notifiers.keySet().retainAll(others);
@@ -191,7 +189,8 @@ final class ShardGroupAnnouncer {
                 migratingShards.getAsLong(),
                 recordChanges.get(),
                 node.records().haveListenersCaughtUp());
-        long offset = node.time().now() - TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        long offset = node.time().now()
+                - TimeUnit.NANOSECONDS.toMillis(node.scheduler().nanoTime());
         long ahead = node.time().currentClientOffsetMillis();
         if (current.equals(announcedState)
                 && Math.abs(offset - clockOffsetMillis) < CLOCK_CHANGE_MILLIS_MIN
@@ -229,7 +228,7 @@ final class ShardGroupAnnouncer {
         private void send(long latestRevision) {
             try {
                 var _ = rpc.call(
-                        group, CHANGED_RPC, out -> out.writeInt(node.groups().ownGroup()));
+                        group, TopologyRpcs.GROUP_CHANGED, node.groups().ownGroup());
                 acknowledgedRevision = latestRevision;
             } catch (RpcRefusedException e) {
                 LOG.debug("group {} polls without hints", group, e);

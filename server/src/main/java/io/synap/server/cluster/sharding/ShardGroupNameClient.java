@@ -1,11 +1,14 @@
 package io.synap.server.cluster.sharding;
 
+import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.cluster.sharding.TopologyRpcs.PlaceNodeRequest;
+import io.synap.server.cluster.sharding.TopologyRpcs.RegisterGroupRequest;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -54,8 +57,8 @@ public final class ShardGroupNameClient {
         for (ClusterMember candidate : candidates) {
             try {
                 if (!seenVoters.contains(candidate)) {
-                    List<ClusterMember> voters = readPlacement(call(
-                                    raftClient, List.of(candidate), ShardGroupNameRegistry.FIRST_GROUP_RPC, Body.NONE))
+                    List<ClusterMember> voters = requireMembers(
+                                    call(raftClient, List.of(candidate), TopologyRpcs.FIRST_GROUP, NoBody.INSTANCE))
                             .members();
                     if (Collections.disjoint(seenVoters, voters)) {
                         foundGroups.add(voters);
@@ -87,10 +90,7 @@ public final class ShardGroupNameClient {
      * @throws IOException if the node cannot be assigned to the group yet; the message says why
      */
     public Placement requestPlacement(String group, ClusterMember self) throws IOException {
-        return readPlacement(call(raftClient, firstGroup, ShardGroupNameRegistry.PLACE_NODE_RPC, out -> {
-            out.writeUTF(group);
-            out.writeUTF(self.toString());
-        }));
+        return requireMembers(call(raftClient, firstGroup, TopologyRpcs.PLACE_NODE, new PlaceNodeRequest(group, self)));
     }
 
     /** Whether the group of this node has completed {@link #register}. */
@@ -108,38 +108,33 @@ public final class ShardGroupNameClient {
                 var _ = ShardGroupStatus.fetch(firstGroupClient);
             }
         }
-        var _ = call(raftClient, firstGroup, ShardGroupNameRegistry.REGISTER_RPC, out -> {
-            out.writeUTF(group);
-            // The empty name excludes no member.
-            out.writeUTF(ClusterTopology.encode(raftClient.otherMembers("")));
-            out.writeInt(ShardGroupNameRegistry.storedGroupNumber(node));
-        });
+        // The empty name excludes no member.
+        RegisterGroupRequest request = new RegisterGroupRequest(
+                group, raftClient.otherMembers(""), ShardGroupNameRegistry.storedGroupNumber(node));
+        var _ = call(raftClient, firstGroup, TopologyRpcs.REGISTER_GROUP, request);
         ShardGroupNameRegistry.writeRecord(node, REGISTERED_RECORD, group);
     }
 
-    private static Placement readPlacement(DataInputStream in) throws IOException {
-        String members = in.readUTF();
-        if (members.isEmpty()) {
+    private static Placement requireMembers(Placement placement) throws IOException {
+        if (placement.members().isEmpty()) {
             throw new IOException("group 1 does not know the members of the group yet");
         }
-        return new Placement(ClusterTopology.parseMembers(members), in.readBoolean());
+        return placement;
     }
 
     /** Sends an RPC without a cluster ID; only group 1 accepts such a request. */
-    private static DataInputStream call(
-            RaftGroupClient raftClient, List<ClusterMember> members, String rpcName, Body body) throws IOException {
+    private static <Q, R> R call(
+            RaftGroupClient raftClient, List<ClusterMember> members, ShardGroupRpc<Q, R> rpc, Q request)
+            throws IOException {
         try (ShardLeaderClient client = new ShardLeaderClient(
                 raftClient,
                 ShardGroupTopology.FIRST,
                 () -> members,
                 () -> ClusterTopology.of(""),
                 ShardLeaderClientFactory.TIMEOUT)) {
-            DataInputStream response = client.call(rpcName, body);
-            // The response starts with an error code, which is empty on success; see ShardGroupRpcClient.on.
-            if (!response.readUTF().isEmpty()) {
-                throw new IOException(ShardGroupRpcCodec.readString(response));
-            }
-            return response;
+            return client.call(rpc, request);
+        } catch (SynapException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 }

@@ -7,11 +7,13 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.cluster.sharding.ShardGroupNameClient.Placement;
+import io.synap.server.cluster.sharding.TopologyRpcs.PlaceNodeRequest;
+import io.synap.server.cluster.sharding.TopologyRpcs.RegisterGroupRequest;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.SystemRecordService;
+import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -32,9 +34,6 @@ import org.jspecify.annotations.Nullable;
  * therefore has at most one group, even if the grid is partitioned. The name is released when its group is removed.
  */
 public final class ShardGroupNameRegistry {
-    static final String FIRST_GROUP_RPC = "first group";
-    static final String PLACE_NODE_RPC = "place node";
-    static final String REGISTER_RPC = "register group";
 
     /**
      * The reservation of a group name.
@@ -69,11 +68,13 @@ public final class ShardGroupNameRegistry {
     public static void registerHandlers(ShardGroupRpcClient rpc, RaftGroupClient raftClient) {
         ShardGroupNameRegistry registry = new ShardGroupNameRegistry(rpc, raftClient);
         rpc.registerHandler(
-                FIRST_GROUP_RPC,
-                _ -> placementResponse(
-                        registry.clientFactory.members(ShardGroupTopology.FIRST), /* bootstraps= */ false));
-        rpc.registerHandler(PLACE_NODE_RPC, in -> registry.handleUnderLock(registry::handlePlacement, in));
-        rpc.registerHandler(REGISTER_RPC, in -> registry.handleUnderLock(registry::handleRegistration, in));
+                TopologyRpcs.FIRST_GROUP,
+                _ -> new Placement(registry.clientFactory.members(ShardGroupTopology.FIRST), /* bootstraps= */ false));
+        rpc.registerHandler(
+                TopologyRpcs.PLACE_NODE, request -> registry.handleUnderLock(registry::handlePlacement, request));
+        rpc.registerHandler(
+                TopologyRpcs.REGISTER_GROUP,
+                request -> registry.handleUnderLock(registry::handleRegistration, request));
     }
 
     /** The number of a node's group according to its data: 1 until the group has been added to another cluster. */
@@ -99,14 +100,14 @@ public final class ShardGroupNameRegistry {
                 .isEmpty();
     }
 
-    private Body handleUnderLock(ShardGroupRpcServer.RpcHandler handler, DataInputStream in)
+    private <Q, R> R handleUnderLock(ShardGroupRpcServer.RpcHandler<Q, R> handler, Q request)
             throws IOException, InterruptedException {
         // Use a timeout, so that waiting nodes do not occupy the threads that other groups' RPCs need.
         if (!lock.tryLock(1, TimeUnit.SECONDS)) {
             throw new IOException("group 1 is adding or removing a group");
         }
         try {
-            return handler.handle(in);
+            return handler.handle(request);
         } finally {
             lock.unlock();
         }
@@ -116,9 +117,9 @@ public final class ShardGroupNameRegistry {
      * Tells a starting node the members of its named group, and whether they must bootstrap it. A free name is reserved
      * first.
      */
-    private Body handlePlacement(DataInputStream in) throws IOException, InterruptedException {
-        String group = in.readUTF();
-        ClusterMember member = ClusterMember.parse(in.readUTF());
+    private Placement handlePlacement(PlaceNodeRequest request) throws IOException, InterruptedException {
+        String group = request.groupName();
+        ClusterMember member = request.member();
         Reservation reservation = findReservation(group);
         if (reservation == null) {
             reservation = new Reservation(0, registerWaitingNodeAndChooseFounders(new WaitingNode(group, member)));
@@ -128,12 +129,12 @@ public final class ShardGroupNameRegistry {
         // whose commit timed out.
         rpc.awaitCommitted();
         if (reservation.number() != 0) {
-            return placementResponse(clientFactory.members(reservation.number()), /* bootstraps= */ false);
+            return new Placement(clientFactory.members(reservation.number()), /* bootstraps= */ false);
         }
         if (!reservation.founders().contains(member)) {
             throw nameReservedError(group, reservation);
         }
-        return placementResponse(reservation.founders(), /* bootstraps= */ true);
+        return new Placement(reservation.founders(), /* bootstraps= */ true);
     }
 
     /**
@@ -141,7 +142,7 @@ public final class ShardGroupNameRegistry {
      * fewer are waiting.
      */
     private List<ClusterMember> registerWaitingNodeAndChooseFounders(WaitingNode requester) throws RpcRefusedException {
-        long now = System.nanoTime();
+        long now = rpc.node().scheduler().nanoTime();
         waitingNodes.values().removeIf(requestNanos -> now - requestNanos > WAITING_NODE_TTL_NANOS);
         // Drop the requester's earlier entries, which have its address, or its name in the same group.
         waitingNodes
@@ -171,17 +172,16 @@ public final class ShardGroupNameRegistry {
     }
 
     /** Adds a bootstrapped group to the cluster under its name. Idempotent. */
-    private Body handleRegistration(DataInputStream in) throws IOException, InterruptedException {
-        String group = in.readUTF();
-        List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
-        int senderGroupNumber = in.readInt();
+    private NoBody handleRegistration(RegisterGroupRequest request) throws IOException, InterruptedException {
+        String group = request.groupName();
+        List<ClusterMember> members = request.members();
         Reservation reservation = findReservation(group);
         if (reservation != null && reservation.number() != 0) {
-            if (reservation.number() != senderGroupNumber) {
+            if (reservation.number() != request.groupNumber()) {
                 throw new RpcRefusedException("group " + reservation.number() + " has the name " + group);
             }
             rpc.awaitCommitted();
-            return Body.NONE;
+            return NoBody.INSTANCE;
         }
         if (reservation == null) {
             storeReservation(group, new Reservation(0, members));
@@ -191,20 +191,13 @@ public final class ShardGroupNameRegistry {
         storeReservation(
                 group,
                 new Reservation(new ShardGroupAdmin(clientFactory).addGroup(ClusterTopology.encode(members)), members));
-        return Body.NONE;
+        return NoBody.INSTANCE;
     }
 
     private static RpcRefusedException nameReservedError(String group, Reservation reservation) {
         return new RpcRefusedException("the name " + group + " is reserved for "
                 + ClusterTopology.encode(reservation.founders())
                 + ", which are not added yet; if they never will be, choose another grid.group");
-    }
-
-    private static Body placementResponse(List<ClusterMember> members, boolean bootstraps) {
-        return out -> {
-            out.writeUTF(ClusterTopology.encode(members));
-            out.writeBoolean(bootstraps);
-        };
     }
 
     /** Returns the reservation of a name, or null if the name is free. */

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,13 +27,13 @@ import org.slf4j.LoggerFactory;
  */
 final class ShardGroupPoller {
 
-    static final long INTERVAL_MILLIS = 500;
+    static final Duration INTERVAL = Duration.ofMillis(500);
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupPoller.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** The most that the clock is advanced per poll to catch up with another group: ten percent of the interval. */
-    private static final long SLEW_MILLIS = INTERVAL_MILLIS / 10;
+    private static final long SLEW_MILLIS = INTERVAL.toMillis() / 10;
 
     private final DataNode node;
     private final ShardGroupTopology groupTopology;
@@ -89,12 +89,12 @@ final class ShardGroupPoller {
                     hints.onPoll(peerGroup, ShardGroupHints.NO_REVISION);
                     if (wasReachable
                             && !groupTopology.recognition().isCopy()
-                            && !Thread.currentThread().isInterrupted()) {
+                            && !node.scheduler().isStopping()) {
                         LOG.warn("the leader of group {} does not answer: {}", peerGroup, e.getMessage());
                     }
                     wasReachable = false;
                 }
-                Thread.sleep(INTERVAL_MILLIS);
+                node.scheduler().sleep(INTERVAL);
             }
         }
         return true;
@@ -102,9 +102,9 @@ final class ShardGroupPoller {
 
     /** Fetches the other group's status and applies it. Returns false while this group's clock is still catching up. */
     private boolean fetchAndApplyStatus(ShardLeaderClient client) throws IOException, InterruptedException {
-        long startNanos = System.nanoTime();
+        long startNanos = node.scheduler().nanoTime();
         ShardGroupStatus status = ShardGroupStatus.fetch(client);
-        long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
+        long roundTripMillis = node.scheduler().millisSince(startNanos) + 1;
         // Repeat the check that this group is not a restored copy, because the other group may have added it to its
         // topology since the check before the RPC.
         new GroupCopyGuard(clientFactory).check(peerGroup, status.topology());
@@ -150,7 +150,7 @@ final class ShardGroupPoller {
             throws IOException {
         ClusterTopology ownTopology = clientFactory.topology();
         if (!firstGroupTopology.withLaterGroupsOf(ownTopology).equals(firstGroupTopology)) {
-            var _ = firstGroupClient.call(ShardGroupStatus.REQUEST, out -> out.writeUTF(ownTopology.encode()));
+            var _ = firstGroupClient.call(TopologyRpcs.STATUS, Optional.of(ownTopology));
         }
     }
 

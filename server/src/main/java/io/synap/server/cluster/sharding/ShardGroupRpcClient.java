@@ -4,16 +4,17 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.state.ShardPlacement;
+import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +34,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -51,14 +53,13 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     /** Handles a request for some shards of this group. Requests are serialized. */
     @FunctionalInterface
-    public interface ShardHandler {
+    public interface ShardHandler<Q, R> {
         /**
-         * Reads the request and writes the response.
+         * Returns the response for these shards.
          *
          * @param shards a non-empty bit mask: bit i is shard i
          */
-        void handle(ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
-                throws IOException, InterruptedException;
+        R handle(ShardAccessor access, long shards, Q request) throws IOException, InterruptedException;
     }
 
     /** A background task, which may run until it is interrupted. */
@@ -69,7 +70,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupRpcClient.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final long RETRY_MILLIS = 100;
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
     private static final int IDLE_CLIENTS_MAX = 4;
 
     /** The maximum number of concurrent jobs per pool. Each job holds the responses of all groups on the heap. */
@@ -82,13 +83,13 @@ public final class ShardGroupRpcClient implements ScatterGather {
     private final ShardLeaderClientFactory clientFactory;
     private final ShardMigrationCommitter committer;
     private final ExecutorService backgroundExecutor;
-    private final BiConsumer<String, RpcHandler> handlerRegistry;
+    private final Consumer<ShardGroupRpcServer.Endpoint<?, ?>> handlerRegistry;
 
-    private final ShardGroupHints hints = new ShardGroupHints(System::nanoTime);
+    private final ShardGroupHints hints;
 
     private final ReentrantLock nameLock = new ReentrantLock();
 
-    private final ExecutorService sharedJobPool = newJobPool();
+    private final ExecutorService sharedJobPool;
 
     /** A job pool for each group, by group number. */
     private final Map<Integer, ExecutorService> jobPoolsByGroup = new ConcurrentHashMap<>();
@@ -103,23 +104,25 @@ public final class ShardGroupRpcClient implements ScatterGather {
             ShardLeaderClientFactory clientFactory,
             ShardMigrationCommitter committer,
             ExecutorService backgroundExecutor,
-            BiConsumer<String, RpcHandler> handlerRegistry) {
+            Consumer<ShardGroupRpcServer.Endpoint<?, ?>> handlerRegistry) {
         this.node = clientFactory.node();
         this.topology = node.groups();
         this.clientFactory = clientFactory;
         this.committer = committer;
         this.backgroundExecutor = backgroundExecutor;
         this.handlerRegistry = handlerRegistry;
+        this.hints = new ShardGroupHints(node.scheduler()::nanoTime);
+        this.sharedJobPool = newJobPool(node.scheduler());
     }
 
-    private static ExecutorService newJobPool() {
+    private static ExecutorService newJobPool(ClusterScheduler scheduler) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 JOBS_MAX,
                 JOBS_MAX,
                 1,
                 TimeUnit.MINUTES,
                 new ArrayBlockingQueue<>(JOBS_WAITING_MAX),
-                Thread.ofPlatform().name("synap-gather-", 0).daemon().factory());
+                scheduler.threadFactory("synap-gather"));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }
@@ -146,56 +149,34 @@ public final class ShardGroupRpcClient implements ScatterGather {
         return clientFactory.topology().self();
     }
 
-    /**
-     * Registers the handler for one kind of RPC. Each response starts with an error code, which is empty on success;
-     * the body or the error message follows.
-     */
-    public void registerHandler(String rpcName, RpcHandler handler) {
-        handlerRegistry.accept(rpcName, request -> {
-            try {
-                Body response = handler.handle(request);
-                return out -> {
-                    out.writeUTF("");
-                    response.writeTo(out);
-                };
-            } catch (SynapException e) {
-                return out -> {
-                    out.writeUTF(e.code().name());
-                    ShardGroupRpcCodec.write(out, String.valueOf(e.getMessage()));
-                };
-            }
-        });
+    /** Registers the handler for one kind of RPC. */
+    public <Q, R> void registerHandler(ShardGroupRpc<Q, R> rpc, RpcHandler<Q, R> handler) {
+        handlerRegistry.accept(new ShardGroupRpcServer.Endpoint<>(rpc, handler));
     }
 
     /** Registers the handler for one kind of RPC of a {@link ScatterGather.Job}. */
-    public void registerShardHandler(String rpcName, ShardHandler handler) {
+    public <Q, R> void registerShardHandler(ScatterRpc<Q, R> rpc, ShardHandler<Q, R> handler) {
         ReentrantLock lock = new ReentrantLock();
         ShardAccessor[] access = new ShardAccessor[1];
-        ShardResponder serialized = (shards, request, out) -> {
+        RpcHandler<ScatterRpc.Request<Q>, R> serialized = request -> {
             lock.lockInterruptibly();
             try {
                 // The accessor is created on first use, and is guarded by the lock.
                 access[0] = access[0] == null ? node.newAccessor() : access[0];
-                runHandlerInBatch(handler, access[0], shards, request, out);
+                return runHandlerInBatch(handler, access[0], request);
             } finally {
                 lock.unlock();
             }
         };
-        registerHandler(rpcName, request -> handleShards(serialized, request));
+        registerHandler(rpc.perGroup(), request -> handleShards(serialized, request));
     }
 
-    @FunctionalInterface
-    private interface ShardResponder {
-        void respond(long shards, DataInputStream request, DataOutputStream out)
-                throws IOException, InterruptedException;
-    }
-
-    private static void runHandlerInBatch(
-            ShardHandler handler, ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
+    private static <Q, R> R runHandlerInBatch(
+            ShardHandler<Q, R> handler, ShardAccessor access, ScatterRpc.Request<Q> request)
             throws IOException, InterruptedException {
         access.refreshClockAndBudget();
         try {
-            handler.handle(access, shards, request, out);
+            return handler.handle(access, request.shards(), request.body());
         } finally {
             access.endBatch();
         }
@@ -205,26 +186,23 @@ public final class ShardGroupRpcClient implements ScatterGather {
      * Runs the handler for the requested shards that this group serves. It awaits the commit outside the handler's
      * lock, so that concurrent requests share one commit.
      */
-    private Body handleShards(ShardResponder responder, DataInputStream request)
+    private <Q, R> ScatterRpc.Response<R> handleShards(
+            RpcHandler<ScatterRpc.Request<Q>, R> handler, ScatterRpc.Request<Q> request)
             throws IOException, InterruptedException {
-        long requestedShards = request.readLong();
-        Map<Integer, ShardPlacement> placementsBefore = servedPlacements(requestedShards);
+        Map<Integer, ShardPlacement> placementsBefore = servedPlacements(request.shards());
         long shards = placementsBefore.keySet().stream()
                 .mapToLong(shard -> 1L << shard)
                 .sum();
-        ByteArrayOutputStream response = new ByteArrayOutputStream();
-        if (shards != 0) {
-            responder.respond(shards, request, new DataOutputStream(response));
-            awaitCommitted();
-            // If a shard began to migrate meanwhile, the response may be incomplete, so the caller must retry.
-            if (!servedPlacements(shards).equals(placementsBefore)) {
-                throw new SynapException(ErrorCode.SHARD_MOVING);
-            }
+        if (shards == 0) {
+            return new ScatterRpc.Response<>(0, Optional.empty());
         }
-        return out -> {
-            out.writeLong(shards);
-            response.writeTo(out);
-        };
+        R response = handler.handle(new ScatterRpc.Request<>(shards, request.body()));
+        awaitCommitted();
+        // If a shard began to migrate meanwhile, the response may be incomplete, so the caller must retry.
+        if (!servedPlacements(shards).equals(placementsBefore)) {
+            throw new SynapException(ErrorCode.SHARD_MOVING);
+        }
+        return new ScatterRpc.Response<>(shards, Optional.of(response));
     }
 
     /**
@@ -249,58 +227,50 @@ public final class ShardGroupRpcClient implements ScatterGather {
         committer.awaitCommitted();
     }
 
-    /**
-     * Calls a group once.
-     *
-     * @throws IOException if the outcome is not known
-     */
-    public DataInputStream call(int group, String rpcName, Body body) throws IOException {
+    @Override
+    public <Q, R> R call(int group, ShardGroupRpc<Q, R> rpc, Q request) throws IOException {
         LinkedBlockingDeque<ShardLeaderClient> pool =
                 idleClients.computeIfAbsent(group, _ -> new LinkedBlockingDeque<>(IDLE_CLIENTS_MAX));
         ShardLeaderClient client =
                 Objects.requireNonNullElseGet(pool.pollFirst(), () -> clientFactory.leaderClient(group, TIMEOUT));
-        DataInputStream response;
         try {
-            response = client.call(rpcName, body);
+            R response = client.call(rpc, request);
+            release(client, pool);
+            return response;
+        } catch (RuntimeException e) {
+            // The handler has responded with an error, so the connection is intact.
+            release(client, pool);
+            throw e;
         } catch (IOException e) {
             // Close the pooled clients too, because they are connected to the same server.
             closeClients(pool);
             client.close();
             throw e;
         }
+    }
+
+    private void release(ShardLeaderClient client, LinkedBlockingDeque<ShardLeaderClient> pool) throws IOException {
         if (!pool.offerFirst(client)) {
             client.close();
         } else if (backgroundExecutor.isShutdown()) {
             closeClients(pool);
         }
-        return unwrapResponse(response);
-    }
-
-    /** The body of a response from a handler that was registered with {@link #registerHandler}. Throws the handler's {@link SynapException}. */
-    public static DataInputStream unwrapResponse(DataInputStream response) throws IOException {
-        String code = response.readUTF();
-        if (!code.isEmpty()) {
-            throw new SynapException(ErrorCode.valueOf(code), ShardGroupRpcCodec.readString(response));
-        }
-        return response;
-    }
-
-    @Override
-    public DataInputStream call(int group, String rpcName, byte[] request) throws IOException {
-        return call(group, rpcName, out -> out.write(request));
     }
 
     /**
-     * Retries until there is a response, so a request may be delivered twice.
+     * Retries until there is a response, so a {@linkplain ShardGroupRpc#isRetryable retryable} request may be delivered
+     * twice.
      *
      * @param group supplies the target group for each attempt; 0 while there is none
-     * @throws SynapException NO_LEADER if there is no response within the timeout
+     * @param request called for each attempt
+     * @throws SynapException NO_LEADER if there is no response within the timeout; LEADER_LOST if the outcome of an RPC
+     *     that is not retryable is unknown
      */
-    public DataInputStream callWithRetry(IntSupplier group, long timeoutMillis, String rpcName, Body body)
+    public <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException {
         Retries retries = new Retries(timeoutMillis);
         while (true) {
-            DataInputStream response = retries.call(group.getAsInt(), rpcName, body);
+            R response = retries.call(group.getAsInt(), rpc, request);
             if (response != null) {
                 return response;
             }
@@ -309,7 +279,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     /** Like {@link #callWithRetry}, for the group that serves the shard to which the name hashes. */
-    public void callOwner(byte[] name, String rpcName, Body body) throws InterruptedException {
+    public <Q> void callOwner(byte[] name, ShardGroupRpc<Q, NoBody> rpc, Q request) throws InterruptedException {
         int shard = HashSlots.shardOf(name);
         int owner = topology.owner(shard);
         // Other calls queue behind this one, so fail fast if the group timed out before and still has no leader.
@@ -319,7 +289,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
         }
         try {
             var _ = callWithRetry(
-                    () -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpcName, body);
+                    () -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpc, () -> request);
             unreachableGroups.remove(owner);
         } catch (SynapException e) {
             if (e.code() == ErrorCode.NO_LEADER && owner != topology.ownGroup()) {
@@ -345,7 +315,9 @@ public final class ShardGroupRpcClient implements ScatterGather {
     @Override
     public <T> CompletionStage<T> start(int group, Job<T> job) {
         return submit(
-                jobPoolsByGroup.computeIfAbsent(group, _ -> newJobPool()), LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
+                jobPoolsByGroup.computeIfAbsent(group, _ -> newJobPool(node.scheduler())),
+                LeaderTracker.LEADER_WAIT_MILLIS_MAX,
+                job);
     }
 
     private <T> CompletionStage<T> submit(ExecutorService pool, long millis, Job<T> job) {
@@ -357,7 +329,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
                     if (retries.isExpired()) {
                         throw new SynapException(ErrorCode.OVERLOADED);
                     }
-                    result.complete(job.run((rpcName, shards, request) -> gather(rpcName, shards, request, retries)));
+                    result.complete(job.run(retries));
                 } catch (InterruptedException e) {
                     result.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
                 } catch (IOException | RuntimeException e) {
@@ -371,30 +343,27 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     @Override
-    public List<DataInputStream> gather(String rpcName, long shards, Supplier<byte[]> request)
+    public <Q, R> List<R> gather(ScatterRpc<Q, R> rpc, long shards, Supplier<Q> request)
             throws IOException, InterruptedException {
-        return gather(rpcName, shards, request, new Retries(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
+        return gather(rpc, shards, request, new Retries(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
     }
 
     /**
      * Calls the owners of the shards until all shards are covered. Each response starts with the mask of the shards
      * that it covers; the others, which may have migrated, are retried.
      */
-    private List<DataInputStream> gather(String rpcName, long shards, Supplier<byte[]> request, Retries retries)
+    private <Q, R> List<R> gather(ScatterRpc<Q, R> rpc, long shards, Supplier<Q> request, Retries retries)
             throws IOException, InterruptedException {
-        List<DataInputStream> responses = new ArrayList<>();
+        List<R> responses = new ArrayList<>();
         long pendingShards = shards;
         while (true) {
             for (int group : owners(pendingShards)) {
                 long requestedShards = pendingShards;
-                DataInputStream response = retries.call(group, rpcName, out -> {
-                    out.writeLong(requestedShards);
-                    out.write(request.get());
-                });
-                long coveredShards = response == null ? 0 : response.readLong();
-                if (coveredShards != 0) {
-                    responses.add(response);
-                    pendingShards &= ~coveredShards;
+                ScatterRpc.Response<R> response = retries.call(
+                        group, rpc.perGroup(), () -> new ScatterRpc.Request<>(requestedShards, request.get()));
+                if (response != null) {
+                    response.body().ifPresent(responses::add);
+                    pendingShards &= ~response.shards();
                 }
             }
             if (pendingShards == 0) {
@@ -412,28 +381,37 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 .toArray();
     }
 
-    /** The retry state of one request: its deadline and its last failure. */
-    private final class Retries {
-        private final long deadline;
+    /** The retry state of one request or job: its deadline and its last failure. */
+    private final class Retries implements Shards {
+        private final Deadline deadline;
         private SynapException lastFailure = new SynapException(ErrorCode.SHARD_MOVING);
 
         Retries(long timeoutMillis) {
-            deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+            deadline = node.scheduler().deadline(Duration.ofMillis(timeoutMillis));
+        }
+
+        @Override
+        public <Q, R> List<R> query(ScatterRpc<Q, R> rpc, long shards, Q request)
+                throws IOException, InterruptedException {
+            return gather(rpc, shards, () -> request, this);
         }
 
         /** Makes one attempt. Returns the response, or null if the caller should retry. */
-        @Nullable
-        DataInputStream call(int group, String rpcName, Body body) {
+        <Q, R> @Nullable R call(int group, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) {
             if (backgroundExecutor.isShutdown()) {
                 throw new SynapException(ErrorCode.SHUTTING_DOWN);
             }
             try {
-                return group == 0 ? null : ShardGroupRpcClient.this.call(group, rpcName, body);
+                return group == 0 ? null : ShardGroupRpcClient.this.call(group, rpc, request.get());
             } catch (RpcRefusedException e) {
-                throw new SynapException(ErrorCode.NOT_SUPPORTED, "group " + group + ": " + e.getMessage());
+                throw new SynapException(ErrorCode.NOT_SUPPORTED, describeRefusal(group, rpc, e));
             } catch (IOException e) {
                 lastFailure = new SynapException(
-                        ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + e.getMessage());
+                        rpc.isRetryable() ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST,
+                        "group " + group + " of the cluster does not answer: " + e.getMessage());
+                if (!rpc.isRetryable()) {
+                    throw lastFailure;
+                }
             } catch (SynapException e) {
                 if (e.code() != ErrorCode.MOVED
                         && e.code() != ErrorCode.SHARD_MOVING
@@ -444,15 +422,24 @@ public final class ShardGroupRpcClient implements ScatterGather {
             return null;
         }
 
+        private String describeRefusal(int group, ShardGroupRpc<?, ?> rpc, RpcRefusedException refusal) {
+            String message = "group " + group + ": " + refusal.getMessage();
+            // A restored copy of a group is refused for another reason, and never learns the levels of the others.
+            return topology.supportsLevel(group, rpc.featureLevel())
+                            || topology.recognition().isCopy()
+                    ? message
+                    : message + "; it needs feature level " + rpc.featureLevel();
+        }
+
         boolean isExpired() {
-            return System.nanoTime() - deadline > 0;
+            return deadline.isExpired();
         }
 
         void sleepOrThrowIfExpired() throws InterruptedException {
             if (isExpired()) {
                 throw lastFailure;
             }
-            Thread.sleep(RETRY_MILLIS);
+            node.scheduler().sleep(RETRY_DELAY);
         }
     }
 

@@ -1,101 +1,110 @@
 package io.synap.server.cluster.sharding;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.tiering.HistoryFileId;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+import static io.synap.server.core.rpc.RpcCodec.INT32;
+import static io.synap.server.core.rpc.RpcCodec.SHORT_STRING;
+import static io.synap.server.core.rpc.RpcCodec.STRING;
+import static io.synap.server.core.rpc.RpcCodec.fields;
 
-/** Encodes the variable-length fields of RPCs between shard groups. Stateless. */
-public final class ShardGroupRpcCodec {
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.rpc.ShardGroupRpc;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Encodes the envelope of the RPCs between shard groups. Stateless.
+ *
+ * <p>A request is a {@link Header} and a body. A response starts with a status. {@code FAILED} and {@code REFUSED} are
+ * followed by a message. {@code OK} is followed by an error code if the RPC {@linkplain ShardGroupRpc#hasErrorCode has
+ * one}, which is empty on success, and then by the body or the error message.
+ */
+final class ShardGroupRpcCodec {
+    record Header(String clusterId, int senderGroup, int targetGroup, String rpcName) {}
+
+    private static final int OK = 0;
+    private static final int FAILED = 1;
+    private static final int REFUSED = 2;
+    private static final RpcCodec<Header> HEADER = fields(Header.class, SHORT_STRING, INT32, INT32, SHORT_STRING);
+
     private ShardGroupRpcCodec() {}
 
-    public static byte[] encode(Body body) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        body.writeTo(new DataOutputStream(bytes));
-        return bytes.toByteArray();
+    static <Q> byte[] encodeRequest(Header header, ShardGroupRpc<Q, ?> rpc, Q request) throws IOException {
+        return RpcCodec.encode(
+                (out, body) -> {
+                    HEADER.write(out, header);
+                    rpc.requestCodec().write(out, body);
+                },
+                request);
     }
 
-    public static void write(DataOutputStream out, byte[] bytes) throws IOException {
-        out.writeInt(bytes.length);
-        out.write(bytes);
+    static Header decodeHeader(byte[] request) throws IOException {
+        return HEADER.decode(request);
     }
 
-    /** Writes a string of any length, unlike {@link DataOutputStream#writeUTF}. */
-    public static void write(DataOutputStream out, String text) throws IOException {
-        write(out, text.getBytes(StandardCharsets.UTF_8));
+    static <Q> Q decodeRequest(ShardGroupRpc<Q, ?> rpc, byte[] request) throws IOException {
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(request));
+        var _ = HEADER.read(in);
+        return rpc.requestCodec().read(in);
     }
 
-    public static void write(DataOutputStream out, Map<String, String> texts) throws IOException {
-        out.writeInt(texts.size());
-        for (Map.Entry<String, String> entry : texts.entrySet()) {
-            write(out, entry.getKey());
-            write(out, entry.getValue());
+    static <Q, R> byte[] encodeResponse(ShardGroupRpc<Q, R> rpc, Q request, R response) throws IOException {
+        return RpcCodec.encode(
+                (out, body) -> {
+                    out.writeByte(OK);
+                    if (rpc.hasErrorCode()) {
+                        out.writeUTF("");
+                    }
+                    rpc.responseCodec().apply(request).write(out, body);
+                },
+                response);
+    }
+
+    /** Encodes a handler's exception for an RPC that has an error code. */
+    static byte[] encodeError(SynapException error) throws IOException {
+        return RpcCodec.encode(
+                (out, message) -> {
+                    out.writeByte(OK);
+                    out.writeUTF(error.code().name());
+                    STRING.write(out, message);
+                },
+                String.valueOf(error.getMessage()));
+    }
+
+    /** Encodes a refusal, or a failure whose outcome is unknown. */
+    static byte[] encodeFailure(Exception failure) {
+        try {
+            return RpcCodec.encode(
+                    (out, message) -> {
+                        out.writeByte(failure instanceof RpcRefusedException ? REFUSED : FAILED);
+                        out.writeUTF(message);
+                    },
+                    String.valueOf(failure.getMessage()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    public static void writeNames(DataOutputStream out, Collection<Bytes> names) throws IOException {
-        out.writeInt(names.size());
-        for (Bytes name : names) {
-            write(out, name.toArray());
+    /** Returns the response body, or throws the error, refusal or failure that the response reports. */
+    static <Q, R> R decodeResponse(ShardGroupRpc<Q, R> rpc, Q request, byte[] response) throws IOException {
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(response));
+        int status = in.readByte();
+        if (status != OK) {
+            throw status == REFUSED ? new RpcRefusedException(in.readUTF()) : new IOException(in.readUTF());
         }
-    }
-
-    public static List<Bytes> readNames(DataInputStream in) throws IOException {
-        List<Bytes> names = new ArrayList<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            names.add(Bytes.of(readBytes(in)));
+        String errorCode = rpc.hasErrorCode() ? in.readUTF() : "";
+        if (!errorCode.isEmpty()) {
+            throw new SynapException(ErrorCode.valueOf(errorCode), STRING.read(in));
         }
-        return names;
+        return rpc.responseCodec().apply(request).read(in);
     }
 
-    public static byte[] readBytes(DataInputStream in) throws IOException {
-        return in.readNBytes(in.readInt());
-    }
-
-    public static String readString(DataInputStream in) throws IOException {
-        return new String(readBytes(in), StandardCharsets.UTF_8);
-    }
-
-    /** Reads a string map, keeping the order in which it was written. */
-    public static Map<String, String> readStringMap(DataInputStream in) throws IOException {
-        Map<String, String> texts = new LinkedHashMap<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            texts.put(readString(in), readString(in));
-        }
-        return texts;
-    }
-
-    static void writeHistoryFileIds(DataOutputStream out, List<HistoryFileId> fileIds) throws IOException {
-        out.writeInt(fileIds.size());
-        for (HistoryFileId fileId : fileIds) {
-            out.writeLong(fileId.high());
-            out.writeLong(fileId.low());
-        }
-    }
-
-    static List<HistoryFileId> readHistoryFileIds(DataInputStream in) throws IOException {
-        List<HistoryFileId> fileIds = new ArrayList<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            fileIds.add(new HistoryFileId(in.readLong(), in.readLong()));
-        }
-        return fileIds;
-    }
-
-    /** Reads group numbers until the end of the request. */
-    static List<Integer> readGroupNumbers(DataInputStream in) throws IOException {
-        List<Integer> groups = new ArrayList<>();
-        while (in.available() > 0) {
-            groups.add(in.readInt());
-        }
-        return groups;
+    static byte[] toArray(ByteBuffer buffer) {
+        byte[] bytes = new byte[buffer.remaining()];
+        buffer.get(bytes);
+        return bytes;
     }
 }

@@ -10,16 +10,14 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.cluster.grid.ClusterGrid;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Admission;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -27,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,7 +44,8 @@ import org.slf4j.LoggerFactory;
  * changes. Thread-safe.
  *
  * <p>A request arrives on the Raft port, and runs on a pool thread, where its handler may block. At most 64 requests
- * run at a time; further ones fail immediately. Before the handler runs, the server checks that:
+ * run at a time; further ones fail immediately. Before the handler runs, the server checks the RPC's
+ * {@link Admission} rule:
  *
  * <ul>
  *   <li>this member is the leader, except for history file transfers, which go to every voter;
@@ -63,13 +63,28 @@ public final class ShardGroupRpcServer implements AutoCloseable {
 
     /** Handles one kind of request on the leader, on a thread that can block. */
     @FunctionalInterface
-    public interface RpcHandler {
+    public interface RpcHandler<Q, R> {
         /**
          * Returns the response body.
          *
          * @throws IOException an {@link RpcRefusedException} if a retry is useless
          */
-        Body handle(DataInputStream request) throws IOException, InterruptedException;
+        R handle(Q request) throws IOException, InterruptedException;
+    }
+
+    /** An RPC with its handler. */
+    record Endpoint<Q, R>(ShardGroupRpc<Q, R> rpc, RpcHandler<Q, R> handler) {
+        byte[] respond(byte[] encodedRequest) throws IOException, InterruptedException {
+            try {
+                Q request = ShardGroupRpcCodec.decodeRequest(rpc, encodedRequest);
+                return ShardGroupRpcCodec.encodeResponse(rpc, request, handler.handle(request));
+            } catch (SynapException e) {
+                if (!rpc.hasErrorCode()) {
+                    throw e;
+                }
+                return ShardGroupRpcCodec.encodeError(e);
+            }
+        }
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupRpcServer.class);
@@ -97,17 +112,11 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private final ShardGroupRpcClient rpcClient;
     private final ShardGroupAnnouncer announcer;
     private final ShardGroupTrafficMetrics metrics;
-    private final Map<String, RpcHandler> handlers = new ConcurrentHashMap<>();
+    private final Map<String, Endpoint<?, ?>> endpoints = new ConcurrentHashMap<>();
     private final Semaphore rpcPermits = new Semaphore(REQUESTS_MAX);
 
     /** Platform threads, because copying a shard keeps a thread busy. */
-    private final ExecutorService executor = new ThreadPoolExecutor(
-            0,
-            THREADS_MAX,
-            1,
-            TimeUnit.MINUTES,
-            new SynchronousQueue<>(),
-            Thread.ofPlatform().name("synap-groups-", 0).daemon().factory());
+    private final ExecutorService executor;
 
     /** The running pollers, by group number. Confined to the maintenance thread. */
     private final Map<Integer, Future<?>> pollers = new HashMap<>();
@@ -128,6 +137,13 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private ShardGroupRpcServer(ShardLeaderClientFactory clientFactory, OperationLog log) {
         this.node = clientFactory.node();
         this.clientFactory = clientFactory;
+        this.executor = new ThreadPoolExecutor(
+                0,
+                THREADS_MAX,
+                1,
+                TimeUnit.MINUTES,
+                new SynchronousQueue<>(),
+                node.scheduler().threadFactory("synap-groups"));
         this.committer = new ShardMigrationCommitter(node);
         this.restoreFence = new RestoredGroupFence(
                 node,
@@ -137,24 +153,29 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         this.migrationTarget = new MigrationTarget(node, committer);
         this.fileReceiver = new MigrationFileReceiver(node, committer);
         this.migrations = new ShardMigrationScheduler(log, committer, clientFactory, executor);
-        this.rpcClient = new ShardGroupRpcClient(clientFactory, committer, executor, handlers::put);
+        this.rpcClient = new ShardGroupRpcClient(
+                clientFactory,
+                committer,
+                executor,
+                endpoint -> endpoints.put(endpoint.rpc().name(), endpoint));
         this.topologyChanges = new TopologyChangeExecutor(clientFactory, committer, rpcClient.nameLock());
         this.announcer = new ShardGroupAnnouncer(clientFactory, rpcClient, migrations::migratingShards);
         this.metrics = new ShardGroupTrafficMetrics(announcer::hintsReceived);
-        handlers.put(ShardGroupStatus.REQUEST, this::handleStatus);
-        handlers.put(MigrationTarget.BEGIN_RPC, migrationTarget::handleBegin);
-        handlers.put(MigrationTarget.CHUNK_RPC, migrationTarget::handleChunk);
-        handlers.put(MigrationTarget.HOLD_RPC, migrationTarget::handleHoldHistoryFiles);
-        handlers.put(MigrationFileReceiver.MISSING_FILES_RPC, fileReceiver::listMissingFiles);
-        handlers.put(MigrationFileReceiver.CHUNK_RPC, fileReceiver::receiveChunk);
-        handlers.put(MigrationTarget.TAKE_OVER_RPC, request -> migrationTarget.handleTakeOver(request, restoreFence));
-        handlers.put(MigrationTarget.DISCARD_RPC, migrationTarget::handleDiscardSuperseded);
-        handlers.put(ShardMigrationScheduler.MOVE_RPC, migrations::move);
-        handlers.put(ShardMigrationScheduler.ABORT_RPC, migrations::abort);
-        handlers.put(TopologyChangeExecutor.ADD_GROUP_RPC, topologyChanges::handleAddGroup);
-        handlers.put(TopologyChangeExecutor.JOIN_RPC, topologyChanges::handleJoin);
-        handlers.put(TopologyChangeExecutor.REMOVE_GROUP_RPC, topologyChanges::handleRemoveGroup);
-        rpcClient.registerHandler(ShardSizeReport.REQUEST, _ -> ShardSizeReport.measure(node, committer)::writeTo);
+        rpcClient.registerHandler(TopologyRpcs.STATUS, this::handleStatus);
+        rpcClient.registerHandler(MigrationRpcs.BEGIN_SHARD, migrationTarget::handleBegin);
+        rpcClient.registerHandler(MigrationRpcs.SHARD_CHUNK, migrationTarget::handleChunk);
+        rpcClient.registerHandler(MigrationRpcs.HOLD_FILES, migrationTarget::handleHoldHistoryFiles);
+        rpcClient.registerHandler(MigrationRpcs.MISSING_FILES, fileReceiver::listMissingFiles);
+        rpcClient.registerHandler(MigrationRpcs.FILE_CHUNK, fileReceiver::receiveChunk);
+        rpcClient.registerHandler(
+                MigrationRpcs.TAKE_OVER, request -> migrationTarget.handleTakeOver(request, restoreFence));
+        rpcClient.registerHandler(MigrationRpcs.DISCARD_SUPERSEDED, migrationTarget::handleDiscardSuperseded);
+        rpcClient.registerHandler(MigrationRpcs.MOVE_SHARD, migrations::move);
+        rpcClient.registerHandler(MigrationRpcs.ABORT_MOVES, migrations::abort);
+        rpcClient.registerHandler(TopologyRpcs.ADD_GROUP, topologyChanges::handleAddGroup);
+        rpcClient.registerHandler(TopologyRpcs.JOIN, topologyChanges::handleJoin);
+        rpcClient.registerHandler(TopologyRpcs.REMOVE_GROUP, topologyChanges::handleRemoveGroup);
+        rpcClient.registerHandler(TopologyRpcs.SHARD_SIZES, _ -> ShardSizeReport.measure(node, committer));
     }
 
     /** Returns the client through which server features send RPCs and register their handlers. */
@@ -266,7 +287,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 }
                 updateRestoreFenceAndCopyGuard();
                 fileReceiver.removeAbandoned();
-                long waitMillis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL_MILLIS;
+                long waitMillis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL.toMillis();
                 var _ = topologyChanged.tryAcquire(waitMillis, TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException | RejectedExecutionException e) {
@@ -301,15 +322,16 @@ public final class ShardGroupRpcServer implements AutoCloseable {
      * this group is fenced after a restore, and so serves no shards. Later, such a group could claim a shard for which
      * this group has already acknowledged writes.
      */
-    private Body handleStatus(DataInputStream in) throws IOException, InterruptedException {
-        if (in.available() > 0) {
-            ClusterTopology reported = ClusterTopology.parse(in.readUTF());
+    private ShardGroupStatus handleStatus(Optional<ClusterTopology> senderTopology)
+            throws IOException, InterruptedException {
+        if (senderTopology.isPresent()) {
+            ClusterTopology reported = senderTopology.get();
             restoreFence.ifFenced(() -> topologyChanges.updateTopology(current -> current.withLaterGroupsOf(reported)));
         }
-        return this::writeStatus;
+        return currentStatus();
     }
 
-    private void writeStatus(DataOutputStream out) throws IOException {
+    private ShardGroupStatus currentStatus() throws IOException {
         // The revision is like an ETag of this status. Read it first, so that the status is at least as recent.
         long revision = announcer.revision();
         NavigableMap<Integer, Long> migrationCounts = new TreeMap<>();
@@ -333,18 +355,17 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         }
         ClusterTopology topology = clientFactory.topology();
         List<ClusterMember> members = clientFactory.members(topology.self());
-        new ShardGroupStatus(
-                        leader,
-                        members,
-                        node.time().clusterTime(),
-                        migrationCounts,
-                        leavingShardMask,
-                        keys,
-                        node.engine().usedBytes(),
-                        topology,
-                        node.featureLevel().get(),
-                        revision)
-                .writeTo(out);
+        return new ShardGroupStatus(
+                leader,
+                members,
+                node.time().clusterTime(),
+                migrationCounts,
+                leavingShardMask,
+                keys,
+                node.engine().usedBytes(),
+                topology,
+                node.featureLevel().get(),
+                revision);
     }
 
     /** Handles a request of a {@link ShardLeaderClient}. It does not block. */
@@ -353,9 +374,9 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             return CompletableFuture.failedFuture(
                     new IOException("too many concurrent shard group RPCs (limit " + REQUESTS_MAX + ")"));
         }
-        DataInputStream in = ShardLeaderClient.input(request);
+        byte[] bytes = ShardGroupRpcCodec.toArray(request);
         try {
-            return CompletableFuture.supplyAsync(() -> handle(in), executor)
+            return CompletableFuture.supplyAsync(() -> handle(bytes), executor)
                     .whenComplete((response, failed) -> rpcPermits.release());
         } catch (RejectedExecutionException e) {
             rpcPermits.release();
@@ -363,45 +384,36 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         }
     }
 
-    private byte[] handle(DataInputStream in) {
+    private byte[] handle(byte[] request) {
         try {
-            long requestBytes = in.available();
-            String clusterId = in.readUTF();
-            int senderGroup = in.readInt();
-            int targetGroup = in.readInt();
-            String rpcName = in.readUTF();
-            Body body = validateRequestAndFindHandler(clusterId, senderGroup, targetGroup, rpcName)
-                    .handle(in);
-            byte[] response = ShardGroupRpcCodec.encode(out -> {
-                out.writeByte(ShardLeaderClient.OK);
-                body.writeTo(out);
-            });
-            if (senderGroup != node.groups().ownGroup()) {
-                metrics.recordRpc(rpcName, requestBytes + response.length);
+            ShardGroupRpcCodec.Header header = ShardGroupRpcCodec.decodeHeader(request);
+            Endpoint<?, ?> endpoint = endpoints.get(header.rpcName());
+            if (endpoint == null) {
+                throw new RpcRefusedException(
+                        "the version of this group does not support the RPC '" + header.rpcName() + "'");
+            }
+            admit(endpoint.rpc().admission(), header.clusterId(), header.senderGroup(), header.targetGroup());
+            byte[] response = endpoint.respond(request);
+            if (header.senderGroup() != node.groups().ownGroup()) {
+                metrics.recordRpc(header.rpcName(), (long) request.length + response.length);
             }
             return response;
         } catch (IOException | SynapException e) {
-            return errorResponse(
-                    e instanceof RpcRefusedException ? ShardLeaderClient.REFUSED : ShardLeaderClient.FAILED, e);
+            return ShardGroupRpcCodec.encodeFailure(e);
         } catch (InterruptedException e) {
-            return errorResponse(ShardLeaderClient.FAILED, new IOException("the server is stopping"));
+            return ShardGroupRpcCodec.encodeFailure(new IOException("the server is stopping"));
         } catch (RuntimeException e) {
             LOG.error("an RPC of another shard group has failed", e);
-            return errorResponse(ShardLeaderClient.FAILED, e);
+            return ShardGroupRpcCodec.encodeFailure(e);
         }
     }
 
-    private RpcHandler validateRequestAndFindHandler(String clusterId, int senderGroup, int targetGroup, String rpcName)
-            throws IOException {
-        RpcHandler handler = handlers.get(rpcName);
-        if (handler == null) {
-            throw new RpcRefusedException("the version of this group does not support the RPC '" + rpcName + "'");
-        }
-        if (node.role() != ReplicationRole.PRIMARY && !MigrationFileReceiver.FOLLOWER_RPCS.contains(rpcName)) {
+    private void admit(Admission admission, String clusterId, int senderGroup, int targetGroup) throws IOException {
+        if (node.role() != ReplicationRole.PRIMARY && admission != Admission.ALSO_ON_FOLLOWERS) {
             throw new IOException("this server does not lead its group");
         }
-        if (rpcName.equals(TopologyChangeExecutor.JOIN_RPC)) {
-            return handler;
+        if (admission == Admission.ALSO_OTHER_CLUSTERS) {
+            return;
         }
         ClusterTopology topology = clientFactory.topology();
         // A member of group 1 may send a request before it has learned the cluster ID.
@@ -416,20 +428,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         // A removed group may still be running.
         if (senderGroup != topology.self()
                 && !topology.others().contains(senderGroup)
-                && !rpcName.equals(ShardGroupStatus.REQUEST)) {
+                && admission != Admission.ALSO_UNLISTED_GROUPS) {
             throw new IOException("group " + senderGroup + " does not belong to the cluster");
-        }
-        return handler;
-    }
-
-    private static byte[] errorResponse(int status, Exception reason) {
-        try {
-            return ShardGroupRpcCodec.encode(out -> {
-                out.writeByte(status);
-                out.writeUTF(String.valueOf(reason.getMessage()));
-            });
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 

@@ -4,14 +4,12 @@ import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.ShardGroupRpcConnection;
 import io.synap.replication.raft.TlsFailureLogger;
-import java.io.ByteArrayInputStream;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import java.io.Closeable;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,23 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends RPCs to the leader of one shard group, and rediscovers the leader after a failure. Confined to one thread; its
  * methods block.
- *
- * <p>A request consists of the cluster ID, the numbers of the sending and the target group, the RPC name and a body. A
- * response consists of a status, and a body or an error message.
  */
 public final class ShardLeaderClient implements Closeable {
-
-    /** Writes the body of a request or of a response. */
-    @FunctionalInterface
-    public interface Body {
-        Body NONE = out -> {};
-
-        void writeTo(DataOutputStream out) throws IOException;
-    }
-
-    static final int OK = 0;
-    static final int FAILED = 1;
-    static final int REFUSED = 2;
 
     private final RaftGroupClient raftClient;
     private final int targetGroup;
@@ -92,45 +75,33 @@ public final class ShardLeaderClient implements Closeable {
      *
      * @throws IOException an {@link RpcRefusedException} if the RPC was refused; any other type means that the outcome
      *     is unknown
+     * @throws SynapException the handler's exception, if the RPC has an error code
      */
-    public DataInputStream call(String rpcName, Body body) throws IOException {
+    public <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request) throws IOException {
         if (guard != null) {
-            guard.admit(targetGroup, rpcName, this);
+            guard.admit(targetGroup, rpc, this);
         }
-        return send(rpcName, body);
+        return send(rpc, request);
     }
 
     /** Fetches the status on behalf of the guard, without its check. This is safe, because the request is read-only. */
     ShardGroupStatus fetchStatusUnguarded() throws IOException {
-        return ShardGroupStatus.read(send(ShardGroupStatus.REQUEST, Body.NONE));
+        return send(TopologyRpcs.STATUS, Optional.empty());
     }
 
-    private DataInputStream send(String rpcName, Body body) throws IOException {
-        byte[] request = ShardGroupRpcCodec.encode(out -> {
-            ClusterTopology currentTopology = topology.get();
-            out.writeUTF(currentTopology.clusterId());
-            out.writeInt(currentTopology.self());
-            out.writeInt(targetGroup);
-            out.writeUTF(rpcName);
-            body.writeTo(out);
-        });
+    private <Q, R> R send(ShardGroupRpc<Q, R> rpc, Q request) throws IOException {
+        ClusterTopology current = topology.get();
+        byte[] encoded = ShardGroupRpcCodec.encodeRequest(
+                new ShardGroupRpcCodec.Header(current.clusterId(), current.self(), targetGroup, rpc.name()),
+                rpc,
+                request);
         try {
-            DataInputStream response = input(connection().call(request));
-            return switch (response.readByte()) {
-                case OK -> response;
-                case REFUSED -> throw new RpcRefusedException(response.readUTF());
-                default -> throw new IOException(response.readUTF());
-            };
+            byte[] response = ShardGroupRpcCodec.toArray(connection().call(encoded));
+            return ShardGroupRpcCodec.decodeResponse(rpc, request, response);
         } catch (IOException e) {
             close();
             throw e;
         }
-    }
-
-    static DataInputStream input(ByteBuffer buffer) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        return new DataInputStream(new ByteArrayInputStream(bytes));
     }
 
     private ShardGroupRpcConnection connection() throws IOException {

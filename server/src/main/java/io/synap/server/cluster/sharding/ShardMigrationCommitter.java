@@ -6,11 +6,13 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.SystemRecordService;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -42,7 +44,7 @@ final class ShardMigrationCommitter {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardMigrationCommitter.class);
     private static final int OVERHEAD_BYTES = 8 << 10;
-    private static final long COMMIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(10);
     private static final long CHECK_MILLIS = 100;
 
     private final DataNode node;
@@ -118,9 +120,9 @@ final class ShardMigrationCommitter {
      * {@code step}.
      */
     void awaitApplied(int index, long step) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + COMMIT_TIMEOUT_NANOS;
+        Deadline deadline = node.scheduler().deadline(COMMIT_TIMEOUT);
         while (lastMigrationSequence(index) < step) {
-            if (System.nanoTime() - deadline > 0) {
+            if (deadline.isExpired()) {
                 throw new IOException("it lags behind its leader");
             }
             synchronized (commitSignal) {
@@ -167,10 +169,10 @@ final class ShardMigrationCommitter {
     }
 
     private void awaitCommit(long position) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + COMMIT_TIMEOUT_NANOS;
+        Deadline deadline = node.scheduler().deadline(COMMIT_TIMEOUT);
         synchronized (commitSignal) {
             while (position > node.syncedPosition()) {
-                if (node.role() != ReplicationRole.PRIMARY || System.nanoTime() - deadline > 0) {
+                if (node.role() != ReplicationRole.PRIMARY || deadline.isExpired()) {
                     throw new IOException(
                             "the members of group " + node.groups().ownGroup() + " did not commit the change");
                 }
@@ -193,7 +195,7 @@ final class ShardMigrationCommitter {
             var _ = node.records()
                     .put(name, Bytes.utf8(value), SystemRecordService.ANY_VERSION)
                     .toCompletableFuture()
-                    .get(COMMIT_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+                    .get(COMMIT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException | SynapException e) {
             throw new IOException("the system record '" + name + "' cannot be committed now", e);
         }

@@ -5,9 +5,10 @@ import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.log.OperationLog;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.cluster.sharding.MigrationRpcs.MoveShardRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShardRecoveryRequest;
 import io.synap.server.core.node.DataNode;
-import java.io.DataInputStream;
+import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -30,10 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ShardMigrationScheduler {
 
-    static final String MOVE_RPC = "move shard";
-    static final String ABORT_RPC = "abort moves to lost groups";
-
-    /** The response to {@link #MOVE_RPC} while the migration is still running. */
+    /** The response to {@link MigrationRpcs#MOVE_SHARD} while the migration is still running. */
     static final long IN_PROGRESS = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardMigrationScheduler.class);
@@ -69,16 +67,16 @@ final class ShardMigrationScheduler {
      * Starts a migration unless it is already running, and waits briefly for it. Responds with the shard's migration
      * count once the target owns the shard, otherwise with {@link #IN_PROGRESS}.
      */
-    Body move(DataInputStream in) throws IOException, InterruptedException {
-        int shard = in.readInt();
-        int targetGroup = in.readInt();
+    long move(MoveShardRequest request) throws IOException, InterruptedException {
+        int shard = request.shard();
+        int targetGroup = request.targetGroup();
         Attempt started = start(shard, targetGroup);
         try {
             if (started != null) {
                 var _ = started.future().get(RESPONSE_WAIT_SECONDS, TimeUnit.SECONDS);
             }
         } catch (TimeoutException e) {
-            return out -> out.writeLong(IN_PROGRESS);
+            return IN_PROGRESS;
         } catch (ExecutionException e) {
             clearAttempt(started);
             throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
@@ -88,7 +86,7 @@ final class ShardMigrationScheduler {
             clearAttempt(started);
             throw new IOException("group " + node.groups().ownGroup() + " does not have shard " + shard);
         }
-        return out -> out.writeLong(placement.epoch());
+        return placement.epoch();
     }
 
     private synchronized void clearAttempt(@Nullable Attempt ended) {
@@ -149,9 +147,9 @@ final class ShardMigrationScheduler {
     }
 
     /** Aborts the migrations to lost groups, which will never confirm them, and serves those shards again. */
-    Body abort(DataInputStream in) throws IOException, InterruptedException {
-        long shards = in.readLong();
-        List<Integer> lostGroups = ShardGroupRpcCodec.readGroupNumbers(in);
+    NoBody abort(ShardRecoveryRequest request) throws IOException, InterruptedException {
+        long shards = request.shards();
+        List<Integer> lostGroups = request.lostGroups();
         ensureOnlyMovesTo(lostGroups);
         committer.commit(shards, operations -> {
             for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
@@ -165,7 +163,7 @@ final class ShardMigrationScheduler {
             }
         });
         LOG.warn("the migrations to the lost groups {} are aborted", lostGroups);
-        return Body.NONE;
+        return NoBody.INSTANCE;
     }
 
     private synchronized void ensureOnlyMovesTo(List<Integer> lostGroups) throws RpcRefusedException {

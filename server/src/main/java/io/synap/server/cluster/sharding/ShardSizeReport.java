@@ -4,11 +4,9 @@ import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.tiering.DiskHistoryFileStore;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,9 +27,7 @@ import java.util.stream.IntStream;
 public record ShardSizeReport(
         List<Long> bytes, long pinned, long maxBytes, boolean isUnused, List<Long> diskBytes, long spareDiskBytes) {
 
-    static final String REQUEST = "shard sizes";
-
-    private static final List<Long> NO_HISTORY = Collections.nCopies(HashSlots.SHARDS, 0L);
+    static final List<Long> NO_HISTORY = Collections.nCopies(HashSlots.SHARDS, 0L);
 
     /** The request is retried for this long, because a pooled connection may point to a former leader. */
     private static final long RETRY_MILLIS_MAX = 1_000;
@@ -42,7 +38,7 @@ public record ShardSizeReport(
      */
     public static ShardSizeReport fetch(ShardGroupRpcClient rpc, int group, ShardGroupStatus status)
             throws IOException, InterruptedException {
-        if (status.featureLevel() < FeatureLevel.REBALANCE) {
+        if (status.featureLevel() < TopologyRpcs.SHARD_SIZES.featureLevel()) {
             long mean = status.usedBytes() / Math.max(1, status.moves().size());
             return new ShardSizeReport(
                     Collections.nCopies(HashSlots.SHARDS, mean),
@@ -57,28 +53,11 @@ public record ShardSizeReport(
 
     /** Fetches the report of a group that supports {@link FeatureLevel#REBALANCE}. */
     public static ShardSizeReport fetch(ShardGroupRpcClient rpc, int group) throws IOException, InterruptedException {
-        DataInputStream in;
         try {
-            in = rpc.callWithRetry(() -> group, RETRY_MILLIS_MAX, REQUEST, Body.NONE);
+            return rpc.callWithRetry(() -> group, RETRY_MILLIS_MAX, TopologyRpcs.SHARD_SIZES, () -> NoBody.INSTANCE);
         } catch (SynapException e) {
             throw new IOException(e.getMessage(), e);
         }
-        List<Long> bytes = readSizes(in);
-        long pinned = in.readLong();
-        long maxBytes = in.readLong();
-        boolean isUnused = in.readBoolean();
-        // The response of a version without history files ends here.
-        return in.available() == 0
-                ? new ShardSizeReport(bytes, pinned, maxBytes, isUnused, NO_HISTORY, 0)
-                : new ShardSizeReport(bytes, pinned, maxBytes, isUnused, readSizes(in), in.readLong());
-    }
-
-    private static List<Long> readSizes(DataInputStream in) throws IOException {
-        List<Long> bytes = new ArrayList<>();
-        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            bytes.add(in.readLong());
-        }
-        return bytes;
     }
 
     static ShardSizeReport measure(DataNode node, ShardMigrationCommitter committer)
@@ -104,18 +83,5 @@ public record ShardSizeReport(
                 .toList();
         return new ShardSizeReport(
                 bytes, pinned[0], node.budget().maxBytes(), isUnused, diskBytes, store.spareDiskBytes());
-    }
-
-    void writeTo(DataOutputStream out) throws IOException {
-        for (long size : bytes) {
-            out.writeLong(size);
-        }
-        out.writeLong(pinned);
-        out.writeLong(maxBytes);
-        out.writeBoolean(isUnused);
-        for (long size : diskBytes) {
-            out.writeLong(size);
-        }
-        out.writeLong(spareDiskBytes);
     }
 }

@@ -8,10 +8,10 @@ import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.raft.ClusterMember;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.cluster.sharding.TopologyRpcs.JoinGroupRequest;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -24,17 +24,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Adds and removes shard groups. The leader of group 1 coordinates each change; the leader of a joining group handles
- * {@link #JOIN_RPC}. Sets of shards are bit masks, in which -1L means all 64 shards. Thread-safe; changes are serialized.
+ * {@link TopologyRpcs#JOIN}. Sets of shards are bit masks, in which -1L means all 64 shards. Thread-safe; changes are serialized.
  */
 final class TopologyChangeExecutor {
-
-    /** The RPC that asks group 1 to add a group. */
-    static final String ADD_GROUP_RPC = "add group";
-
-    static final String REMOVE_GROUP_RPC = "remove group";
-
-    /** The RPC from group 1 to the group being added. It is the only RPC that a group accepts from another cluster. */
-    static final String JOIN_RPC = "join";
 
     private static final Logger LOG = LoggerFactory.getLogger(TopologyChangeExecutor.class);
     private static final int PROPAGATION_POLLS_MAX = 10;
@@ -46,7 +38,7 @@ final class TopologyChangeExecutor {
     private final ReentrantLock topologyLock = new ReentrantLock();
 
     /**
-     * Checks further requirements of a join: {@code offer} writes group 1's data into the request, and {@code accept}
+     * Checks further requirements of a join: {@code offer} supplies group 1's data for the request, and {@code accept}
      * checks it on the joining group.
      */
     private volatile @Nullable ShardGroupJoinCheck joinCheck;
@@ -69,16 +61,13 @@ final class TopologyChangeExecutor {
         joinCheck = check;
     }
 
-    private Body joinRequest(ClusterTopology topology) {
-        return out -> {
-            out.writeUTF(topology.encode());
-            Objects.requireNonNull(joinCheck).offer(out);
-        };
+    private JoinGroupRequest joinRequest(ClusterTopology topology) {
+        return new JoinGroupRequest(topology, Objects.requireNonNull(joinCheck).offer());
     }
 
     /** Adds an empty cluster as a shard group, and responds with its group number. Idempotent. */
-    Body handleAddGroup(DataInputStream in) throws IOException, InterruptedException {
-        List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
+    int handleAddGroup(String memberList) throws IOException, InterruptedException {
+        List<ClusterMember> members = ClusterTopology.parseMembers(memberList);
         // Generate the cluster ID if there is none yet, and record the current members of group 1.
         ClusterTopology topology = updateTopology(current -> new ClusterTopology(
                         current.clusterId().isEmpty() ? UUID.randomUUID().toString() : current.clusterId(),
@@ -91,11 +80,11 @@ final class TopologyChangeExecutor {
                 clientFactory.raftClient(), 0, () -> members, () -> topology, ShardLeaderClientFactory.TIMEOUT)) {
             // The first request is a dry run, so that a failed check does not consume a group number. It returns 0, or
             // the number of a group that has already joined.
-            int existingNumber = client.call(JOIN_RPC, joinRequest(topology)).readInt();
+            int existingNumber = client.call(TopologyRpcs.JOIN, joinRequest(topology));
             int number = existingNumber != 0 ? existingNumber : assignNumberAndJoin(client);
             var _ = updateTopology(current -> current.with(number, members));
             LOG.info("the cluster has a group {}: {}", number, ClusterTopology.encode(members));
-            return out -> out.writeInt(number);
+            return number;
         }
     }
 
@@ -104,21 +93,21 @@ final class TopologyChangeExecutor {
                 current.clusterId(), current.self(), current.lastGroupNumber() + 1, current.members()));
         ClusterTopology joinerTopology = new ClusterTopology(
                 topology.clusterId(), topology.lastGroupNumber(), topology.lastGroupNumber(), topology.members());
-        return client.call(JOIN_RPC, joinRequest(joinerTopology)).readInt();
+        return client.call(TopologyRpcs.JOIN, joinRequest(joinerTopology));
     }
 
     /**
-     * Handles {@link #JOIN_RPC}: releases all shards, adopts the offered topology, and responds with this group's number.
+     * Handles {@link TopologyRpcs#JOIN}: releases all shards, adopts the offered topology, and responds with this group's number.
      * If the offered topology is group 1's own, the request is a dry run, and the response is 0.
      */
-    Body handleJoin(DataInputStream in) throws IOException, InterruptedException {
-        ClusterTopology offered = ClusterTopology.parse(in.readUTF());
+    int handleJoin(JoinGroupRequest request) throws IOException, InterruptedException {
+        ClusterTopology offered = request.topology();
         topologyLock.lockInterruptibly();
         try {
             ClusterTopology current = clientFactory.topology();
             boolean isSameCluster = current.clusterId().equals(offered.clusterId());
             if (isSameCluster && current.self() != ShardGroupTopology.FIRST) {
-                return out -> out.writeInt(current.self());
+                return current.self();
             }
             if (isSameCluster || !current.others().isEmpty()) {
                 throw new RpcRefusedException("these servers belong to "
@@ -134,12 +123,12 @@ final class TopologyChangeExecutor {
                                     new ShardPlacement(State.AWAY, ShardGroupTopology.FIRST, 0)));
                 }
             });
-            Objects.requireNonNull(joinCheck).accept(in, !isDryRun);
+            Objects.requireNonNull(joinCheck).accept(request.requirements(), !isDryRun);
             if (!isDryRun) {
                 committer.storeTopology(offered);
                 LOG.info("this cluster has become group {} of another one", offered.self());
             }
-            return out -> out.writeInt(isDryRun ? 0 : offered.self());
+            return isDryRun ? 0 : offered.self();
         } finally {
             topologyLock.unlock();
         }
@@ -168,16 +157,17 @@ final class TopologyChangeExecutor {
     }
 
     /** Removes a group from the topology if the other groups own all shards. The removed group need not be running. */
-    Body handleRemoveGroup(DataInputStream in) throws IOException, InterruptedException {
+    NoBody handleRemoveGroup(int group) throws IOException, InterruptedException {
         nameLock.lockInterruptibly();
         try {
-            return removeFromTopology(in.readInt());
+            removeFromTopology(group);
+            return NoBody.INSTANCE;
         } finally {
             nameLock.unlock();
         }
     }
 
-    private Body removeFromTopology(int removedGroup) throws IOException, InterruptedException {
+    private void removeFromTopology(int removedGroup) throws IOException, InterruptedException {
         ClusterTopology topology = clientFactory.topology();
         if (!topology.others().contains(removedGroup)) {
             throw new RpcRefusedException(
@@ -196,7 +186,6 @@ final class TopologyChangeExecutor {
             throw e;
         }
         LOG.info("group {} does not belong to the cluster any more", removedGroup);
-        return Body.NONE;
     }
 
     /**
@@ -217,7 +206,7 @@ final class TopologyChangeExecutor {
                     if (round == PROPAGATION_POLLS_MAX) {
                         throw new IOException("group " + group + " does not reach the first group");
                     }
-                    Thread.sleep(ShardGroupPoller.INTERVAL_MILLIS);
+                    node.scheduler().sleep(ShardGroupPoller.INTERVAL);
                     status = ShardGroupStatus.fetch(client);
                 }
                 // The keys are the shards that the group owns. Shards that are migrating away do not count.

@@ -7,18 +7,21 @@ import io.synap.server.cluster.sharding.RpcRefusedException;
 import io.synap.server.cluster.sharding.ShardGroupHints;
 import io.synap.server.cluster.sharding.ShardGroupJoinCheck;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.control.account.AccountRpcs.AccountBatch;
+import io.synap.server.control.account.AccountRpcs.AccountSummary;
+import io.synap.server.control.account.AccountRpcs.CompareAccountsRequest;
+import io.synap.server.control.account.AccountRpcs.WriteAccountRequest;
 import io.synap.server.control.account.AccountStore.Stored;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.SystemRecordService;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.util.Collection;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,12 +38,9 @@ import org.slf4j.LoggerFactory;
  * accounts still match that copy.
  */
 public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
-    static final String COMPARE_RPC = "compare accounts";
-    private static final String READ_RPC = "read accounts";
-    private static final String WRITE_RPC = "write account";
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupAccountSync.class);
-    private static final long POLL_INTERVAL_MILLIS = 250;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final long RPC_TIMEOUT_MILLIS = 4_000;
     private static final int BATCH_CHARS_TARGET = 1 << 20;
 
@@ -65,9 +65,9 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     public static ShardGroupAccountSync start(
             AccountAuthenticator authenticator, boolean authEnabled, ShardGroupRpcClient rpcClient) {
         ShardGroupAccountSync sync = new ShardGroupAccountSync(authenticator, authEnabled, rpcClient);
-        rpcClient.registerHandler(COMPARE_RPC, sync::handleCompare);
-        rpcClient.registerHandler(READ_RPC, sync::handleRead);
-        rpcClient.registerHandler(WRITE_RPC, sync::handleWrite);
+        rpcClient.registerHandler(AccountRpcs.COMPARE, sync::handleCompare);
+        rpcClient.registerHandler(AccountRpcs.READ, sync::handleRead);
+        rpcClient.registerHandler(AccountRpcs.WRITE, sync::handleWrite);
         authenticator.writer().setAccountSync(sync);
         var _ = rpcClient.tryRunInBackground(sync::runSyncLoop);
         return sync;
@@ -80,44 +80,29 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         return authEnabled && !authenticator.guest().isValid();
     }
 
-    /** Writes the authentication settings that a joining shard group must match. */
+    /** Returns the authentication settings that a joining shard group must match. */
     @Override
-    public void offer(DataOutputStream out) throws IOException {
-        out.writeBoolean(authEnabled);
-        out.writeUTF(authenticator.issuers().adminKeyIssuerId());
-        out.writeBoolean(requiresAuth());
+    public Requirements offer() {
+        return new Requirements(authEnabled, authenticator.issuers().adminKeyIssuerId(), requiresAuth());
     }
 
-    /**
-     * Responds with the digest of the accounts, whether authentication is required, and the JWT signing secret (empty
-     * if the caller already has it).
-     */
-    private Body handleCompare(DataInputStream in) throws IOException, InterruptedException {
+    private AccountSummary handleCompare(CompareAccountsRequest request) throws IOException, InterruptedException {
         long digest = authenticator.directory().digest();
         boolean authRequired = requiresAuth();
         String secret = authenticator.jwtCodec().secret();
-        boolean callerHasSecret = in.readUTF().equals(SecretHashes.fingerprint(secret));
-        // The request's second field is the caller's current copy of the authentication requirement.
-        if (in.readBoolean() != authRequired) {
+        boolean callerHasSecret = request.secretFingerprint().equals(SecretHashes.fingerprint(secret));
+        if (request.authRequired() != authRequired) {
             // Confirm leadership before reporting a change, so that a stale leader cannot disable authentication in the
             // other groups.
             rpcClient.awaitCommitted();
         }
-        return out -> {
-            out.writeLong(digest);
-            out.writeBoolean(authRequired);
-            ShardGroupRpcCodec.write(out, callerHasSecret ? "" : secret);
-        };
+        return new AccountSummary(digest, authRequired, callerHasSecret ? "" : secret);
     }
 
-    /**
-     * Responds with a batch of the records that the other group lacks, whether the batch contains them all, and the
-     * hashes of that group's obsolete records.
-     */
-    private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
+    private AccountBatch handleRead(List<Long> callerHashes) throws IOException, InterruptedException {
         // Start with the hashes of all the caller's records, and remove each that also exists here. The rest is
         // obsolete.
-        Set<Long> obsoleteHashes = readHashes(in);
+        Set<Long> obsoleteHashes = new HashSet<>(callerHashes);
         Map<String, String> missing = new HashMap<>();
         long chars = 0;
         for (Map.Entry<String, Stored> entry : authenticator.store().all().entrySet()) {
@@ -133,43 +118,34 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         // record is copied.
         boolean complete = chars < BATCH_CHARS_TARGET;
         rpcClient.awaitCommitted();
-        return out -> {
-            ShardGroupRpcCodec.write(out, missing);
-            out.writeBoolean(complete);
-            writeHashes(out, obsoleteHashes);
-        };
+        return new AccountBatch(missing, complete, List.copyOf(obsoleteHashes));
     }
 
-    /**
-     * Applies a change forwarded by another group. The request holds the caller's account digest, the record name and
-     * the JSON, which is empty for a deletion.
-     */
-    private Body handleWrite(DataInputStream in) throws IOException, InterruptedException {
-        long digest = in.readLong();
-        String recordName = in.readUTF();
-        String json = ShardGroupRpcCodec.readString(in);
-        GlobalStateSync.await(authenticator.writer().applyForwarded(digest, recordName, json.isEmpty() ? null : json));
-        return Body.NONE;
+    /** Applies a change forwarded by another group. */
+    private NoBody handleWrite(WriteAccountRequest request) throws IOException, InterruptedException {
+        String json = request.json().isEmpty() ? null : request.json();
+        GlobalStateSync.await(
+                authenticator.writer().applyForwarded(request.expectedDigest(), request.recordName(), json));
+        return NoBody.INSTANCE;
     }
 
     // Methods that run on the leaders of the other groups.
 
     @Override
-    public void accept(DataInputStream in, boolean isJoining) throws IOException, InterruptedException {
-        // Read the settings that offer() wrote on group 1, and refuse if this group's settings are incompatible.
-        boolean clusterAuthEnabled = in.readBoolean();
-        boolean hasSameAdminKey = in.readUTF().equals(authenticator.issuers().adminKeyIssuerId());
-        if (clusterAuthEnabled && !authEnabled) {
+    public void accept(Requirements cluster, boolean isJoining) throws IOException, InterruptedException {
+        boolean hasSameAdminKey =
+                cluster.adminKeyIssuerId().equals(authenticator.issuers().adminKeyIssuerId());
+        if (cluster.authEnabled() && !authEnabled) {
             throw new RpcRefusedException(
                     "these servers have authentication disabled, but the cluster requires it; start them with"
                             + " auth.enabled: true");
         }
-        if (clusterAuthEnabled && !hasSameAdminKey) {
+        if (cluster.authEnabled() && !hasSameAdminKey) {
             throw new RpcRefusedException("these servers need the same key of the administrator as the cluster, or"
                     + " none if it has none; see auth.admin_key_file");
         }
         if (isJoining) {
-            storeAuthRequired(in.readBoolean());
+            storeAuthRequired(cluster.requiresAuth());
         }
     }
 
@@ -183,7 +159,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         boolean wasInSync = true;
         ShardGroupHints.PollSchedule schedule = rpcClient.hints().schedule(ShardGroupTopology.FIRST);
         while (true) {
-            Thread.sleep(POLL_INTERVAL_MILLIS);
+            node.scheduler().sleep(POLL_INTERVAL);
             // This blocks until a poll is due. A poll that is not marked complete is repeated.
             schedule.begin();
             if (isOutsideFirstGroup() && node.role() == io.synap.server.core.node.ReplicationRole.PRIMARY) {
@@ -204,20 +180,20 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     /** Pulls the accounts from group 1. The caller ensures that no account change runs concurrently. */
     CompletionStage<Void> pullFromFirstGroup() {
         return runAsync(() -> {
-            DataInputStream response = callFirstGroup(COMPARE_RPC, out -> {
-                out.writeUTF(SecretHashes.fingerprint(authenticator.jwtCodec().secret()));
-                out.writeBoolean(authenticator.directory().requiresAuth());
-            });
-            long digest = response.readLong();
-            boolean authRequired = response.readBoolean();
-            String secret = ShardGroupRpcCodec.readString(response);
+            AccountSummary summary = callFirstGroup(
+                    AccountRpcs.COMPARE,
+                    new CompareAccountsRequest(
+                            SecretHashes.fingerprint(authenticator.jwtCodec().secret()),
+                            authenticator.directory().requiresAuth()));
+            boolean authRequired = summary.authRequired();
+            String secret = summary.secret();
             if (!secret.isEmpty()) {
                 authenticator.jwtCodec().setSecret(secret);
             }
             // Enable the authentication requirement before pulling, but disable it only afterwards, so that an
             // incomplete copy never admits unauthenticated clients.
             storeAuthRequired(authRequired || authenticator.directory().requiresAuth());
-            boolean complete = digest == authenticator.directory().digest();
+            boolean complete = summary.digest() == authenticator.directory().digest();
             while (!complete) {
                 complete = pullBatch();
             }
@@ -228,10 +204,10 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     /** Pulls one batch of records, and returns false if more remain. */
     private boolean pullBatch() throws IOException, InterruptedException {
         Map<String, Long> localHashes = authenticator.directory().hashes();
-        DataInputStream response = callFirstGroup(READ_RPC, out -> writeHashes(out, localHashes.values()));
-        Map<String, String> missing = ShardGroupRpcCodec.readStringMap(response);
-        boolean complete = response.readBoolean();
-        Set<Long> obsoleteHashes = readHashes(response);
+        AccountBatch batch = callFirstGroup(AccountRpcs.READ, List.copyOf(localHashes.values()));
+        Map<String, String> missing = batch.missing();
+        boolean complete = batch.isComplete();
+        Set<Long> obsoleteHashes = new HashSet<>(batch.obsoleteHashes());
         // Apply removals last: a group that briefly had no accounts could admit unauthenticated clients.
         for (Map.Entry<String, String> entry : missing.entrySet()) {
             storeLocally(entry.getKey(), entry.getValue());
@@ -251,11 +227,11 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     CompletionStage<Void> writeThroughFirstGroup(String recordName, @Nullable String json) {
         return runAsync(() -> {
             try {
-                var _ = rpcClient.call(ShardGroupTopology.FIRST, WRITE_RPC, out -> {
-                    out.writeLong(authenticator.directory().digest());
-                    out.writeUTF(recordName);
-                    ShardGroupRpcCodec.write(out, json == null ? "" : json);
-                });
+                var _ = rpcClient.call(
+                        ShardGroupTopology.FIRST,
+                        AccountRpcs.WRITE,
+                        new WriteAccountRequest(
+                                authenticator.directory().digest(), recordName, json == null ? "" : json));
             } catch (IOException e) {
                 throw new SynapException(
                         ErrorCode.LEADER_LOST,
@@ -279,8 +255,8 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         GlobalStateSync.await(authenticator.store().write(recordName, SystemRecordService.ANY_VERSION, json));
     }
 
-    private DataInputStream callFirstGroup(String rpcName, Body body) throws InterruptedException {
-        return rpcClient.callWithRetry(() -> ShardGroupTopology.FIRST, RPC_TIMEOUT_MILLIS, rpcName, body);
+    private <Q, R> R callFirstGroup(ShardGroupRpc<Q, R> rpc, Q request) throws InterruptedException {
+        return rpcClient.callWithRetry(() -> ShardGroupTopology.FIRST, RPC_TIMEOUT_MILLIS, rpc, () -> request);
     }
 
     private interface BlockingTask {
@@ -300,20 +276,5 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
             }
         });
         return isSubmitted ? result : CompletableFuture.failedStage(new SynapException(ErrorCode.SHUTTING_DOWN));
-    }
-
-    private static void writeHashes(DataOutputStream out, Collection<Long> hashes) throws IOException {
-        out.writeInt(hashes.size());
-        for (long hash : hashes) {
-            out.writeLong(hash);
-        }
-    }
-
-    private static Set<Long> readHashes(DataInputStream in) throws IOException {
-        Set<Long> hashes = new HashSet<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            hashes.add(in.readLong());
-        }
-        return hashes;
     }
 }

@@ -1,11 +1,10 @@
 package io.synap.server.control.account;
 
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.control.account.AccountRpcs.CompareAccountsRequest;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -53,13 +52,14 @@ public final class TokenSecretSync {
     private void refresh() throws IOException {
         Server leader = watchedLeader();
         if (leader != null
-                && (!leader.equals(leaderAtLastFetch) || System.nanoTime() - lastFetchNanos > RECHECK_NANOS)) {
+                && (!leader.equals(leaderAtLastFetch)
+                        || node.scheduler().nanoTime() - lastFetchNanos > RECHECK_NANOS)) {
             String secret = fetch();
             if (!secret.isEmpty() && leader.equals(watchedLeader())) {
                 jwtCodec.setSecret(secret);
             }
             leaderAtLastFetch = leader;
-            lastFetchNanos = System.nanoTime();
+            lastFetchNanos = node.scheduler().nanoTime();
         }
         String current = jwtCodec.secret();
         if (generatedSecretFile.isPresent() && !current.equals(storedSecret)) {
@@ -85,12 +85,10 @@ public final class TokenSecretSync {
      * of all versions serve.
      */
     private String fetch() throws IOException {
-        DataInputStream response = sync.rpc().call(ShardGroupTopology.FIRST, ShardGroupAccountSync.COMPARE_RPC, out -> {
-            out.writeUTF(SecretHashes.fingerprint(jwtCodec.secret()));
-            out.writeBoolean(false);
-        });
-        // Skip the digest of the accounts and the flag for required authentication.
-        response.skipNBytes(Long.BYTES + 1);
-        return ShardGroupRpcCodec.readString(response);
+        CompareAccountsRequest request =
+                new CompareAccountsRequest(SecretHashes.fingerprint(jwtCodec.secret()), /* authRequired= */ false);
+        return sync.rpc()
+                .call(ShardGroupTopology.FIRST, AccountRpcs.COMPARE, request)
+                .secret();
     }
 }

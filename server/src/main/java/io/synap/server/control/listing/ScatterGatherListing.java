@@ -3,17 +3,17 @@ package io.synap.server.control.listing;
 import io.synap.engine.Shard;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.control.listing.ListingRpcs.ListedItem;
+import io.synap.server.control.listing.ListingRpcs.ListingRequest;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  * Lists sorted names, such as those of queues, by scatter-gather over the shard groups. Each group's leader returns the
  * first names of its shards, and the coordinating server merges them. Immutable, thread-safe.
  *
- * @param kind the name of the RPC
  * @param names lists the names in one shard
  * @param description encodes the list element for one name
  */
-public record ScatterGatherListing(String kind, Names names, Description description) {
+public record ScatterGatherListing(
+        ScatterRpc<ListingRequest, List<ListedItem>> rpc, Names names, Description description) {
 
     /** Lists the names in a locked shard. */
     @FunctionalInterface
@@ -67,9 +67,9 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
      *
      * @param last the name after which the next page starts; null on the last page
      */
-    private record Page(List<Item> items, @Nullable Bytes last) {
+    private record Page(List<ListedItem> items, @Nullable Bytes last) {
         List<Bytes> names() {
-            return items.stream().map(Item::name).toList();
+            return items.stream().map(ListedItem::name).toList();
         }
 
         @Nullable
@@ -77,15 +77,6 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
             return last == null ? null : Base64.getUrlEncoder().withoutPadding().encodeToString(last.toArray());
         }
     }
-
-    /**
-     * One listed resource.
-     *
-     * @param exists false if the resource was deleted between listing and describing it
-     * @param relatedName another name that the client must be allowed to use to see this item; empty for none
-     * @param json the encoded description
-     */
-    private record Item(Bytes name, boolean exists, Bytes relatedName, Bytes json) {}
 
     private static final Comparator<Bytes> BY_NAME = Comparator.comparing(Bytes::toArray, Arrays::compareUnsigned);
     private static final int NAMES_PER_BATCH = 4_096;
@@ -101,14 +92,13 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
 
     /** Registers this group's RPC handler. */
     public void registerRpcHandler(ShardGroupRpcClient rpcClient) {
-        rpcClient.registerShardHandler(kind, this::handleRpc);
+        rpcClient.registerShardHandler(rpc, this::handleRpc);
     }
 
     /** Responds with the first names after the cursor in the requested shards (a bit mask), and their descriptions. */
-    private void handleRpc(ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
-            throws IOException {
-        byte[] after = ShardGroupRpcCodec.readBytes(request);
-        int limit = request.readInt();
+    private List<ListedItem> handleRpc(ShardAccessor access, long shards, ListingRequest request) {
+        byte[] after = request.after().toArray();
+        int limit = request.limit();
         NavigableSet<Bytes> smallestNames = new TreeSet<>(BY_NAME);
         for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
             try {
@@ -123,7 +113,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         }
         NativeByteString name = new NativeByteString();
         JsonResultEncoder json = new JsonResultEncoder(256);
-        out.writeInt(smallestNames.size());
+        List<ListedItem> items = new ArrayList<>();
         for (Bytes listedName : smallestNames) {
             json.clear();
             Bytes relatedName;
@@ -134,11 +124,13 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
             } finally {
                 access.close();
             }
-            ShardGroupRpcCodec.write(out, listedName.toArray());
-            out.writeBoolean(relatedName != null);
-            ShardGroupRpcCodec.write(out, relatedName == null ? new byte[0] : relatedName.toArray());
-            ShardGroupRpcCodec.write(out, json.toArray());
+            items.add(new ListedItem(
+                    listedName,
+                    relatedName != null,
+                    relatedName == null ? Bytes.EMPTY : relatedName,
+                    Bytes.of(json.toArray())));
         }
+        return items;
     }
 
     /**
@@ -148,7 +140,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
     private Page fillPage(
             ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
-        List<Item> items = new ArrayList<>();
+        List<ListedItem> items = new ArrayList<>();
         Bytes from = after;
         do {
             // For a client with restricted permissions, fetch larger batches, because the filter may drop most names.
@@ -172,24 +164,13 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
     private Page gatherBatch(
             ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
-        byte[] request = ShardGroupRpcCodec.encode(out -> {
-            ShardGroupRpcCodec.write(out, after == null ? new byte[0] : after.toArray());
-            out.writeInt(limit);
-        });
-        List<Item> merged = new ArrayList<>();
+        ListingRequest request = new ListingRequest(after == null ? Bytes.EMPTY : after, limit);
+        List<ListedItem> merged = new ArrayList<>();
         // The bit mask -1 selects all shards.
-        for (DataInputStream in : shards.query(kind, -1L, request)) {
-            for (int left = in.readInt(); left > 0; left--) {
-                merged.add(new Item(
-                        Bytes.of(ShardGroupRpcCodec.readBytes(in)),
-                        in.readBoolean(),
-                        Bytes.of(ShardGroupRpcCodec.readBytes(in)),
-                        Bytes.of(ShardGroupRpcCodec.readBytes(in))));
-            }
-        }
-        merged.sort(Comparator.comparing(Item::name, BY_NAME));
+        shards.query(rpc, -1L, request).forEach(merged::addAll);
+        merged.sort(Comparator.comparing(ListedItem::name, BY_NAME));
         NativeByteString text = new NativeByteString();
-        List<Item> visible = merged.stream()
+        List<ListedItem> visible = merged.stream()
                 .limit(limit)
                 .filter(item -> item.exists()
                         && accessFilter.contains(text.set(item.name().toArray())))

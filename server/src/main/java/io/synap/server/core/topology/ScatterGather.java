@@ -2,7 +2,8 @@ package io.synap.server.core.topology;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.io.DataInputStream;
+import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -26,12 +27,12 @@ public interface ScatterGather {
         }
 
         @Override
-        public DataInputStream call(int group, String rpcName, byte[] request) {
+        public <Q, R> R call(int group, ShardGroupRpc<Q, R> rpc, Q request) {
             throw refusal();
         }
 
         @Override
-        public List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request) {
+        public <Q, R> List<R> gather(ScatterRpc<Q, R> rpc, long shards, Supplier<Q> request) {
             throw refusal();
         }
 
@@ -54,16 +55,9 @@ public interface ScatterGather {
          * Returns the leaders' responses. Each shard is covered by exactly one response, even during a migration.
          *
          * @param shards bit i is shard i
-         * @param request called for each attempt
          * @throws SynapException NO_LEADER if no leader responds for one of the shards in time
          */
-        List<DataInputStream> query(String kind, long shards, Supplier<byte[]> request)
-                throws IOException, InterruptedException;
-
-        default List<DataInputStream> query(String kind, long shards, byte[] request)
-                throws IOException, InterruptedException {
-            return query(kind, shards, () -> request);
-        }
+        <Q, R> List<R> query(ScatterRpc<Q, R> rpc, long shards, Q request) throws IOException, InterruptedException;
     }
 
     /**
@@ -84,9 +78,13 @@ public interface ScatterGather {
      *
      * @throws IOException if the outcome is not known
      */
-    DataInputStream call(int group, String rpcName, byte[] request) throws IOException;
+    <Q, R> R call(int group, ShardGroupRpc<Q, R> rpc, Q request) throws IOException;
 
-    /** Like {@link Shards#query}, but with a separate timeout instead of the job's deadline. This call blocks. */
-    List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request)
+    /**
+     * Like {@link Shards#query}, but with a separate timeout instead of the job's deadline. This call blocks.
+     *
+     * @param request called for each attempt
+     */
+    <Q, R> List<R> gather(ScatterRpc<Q, R> rpc, long shards, Supplier<Q> request)
             throws IOException, InterruptedException;
 }

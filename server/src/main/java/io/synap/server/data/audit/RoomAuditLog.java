@@ -3,15 +3,14 @@ package io.synap.server.data.audit;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.ShardNotServedException;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
+import io.synap.server.data.audit.AuditRpcs.AuditAppendRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -45,7 +44,6 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private static final int TRACKED_EVENTS_MAX = 1_024;
     private static final int EVENT_BYTES_MAX = 64 * 1024;
     private static final long CLOSE_MILLIS_MAX = 5_000;
-    private static final String RPC_NAME = "audit event";
 
     /** The poison pill that stops the audit thread. */
     private static final AuditEvent STOP = new AuditEvent("", "", "", Map.of());
@@ -98,7 +96,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         byte[] bytes = new byte[message.remaining()];
         message.get(bytes);
         try {
-            AuditEvent event = AuditEvent.read(new DataInputStream(new ByteArrayInputStream(bytes)));
+            AuditEvent event = AuditRpcs.EVENT.decode(bytes);
             Map<String, String> details = new HashMap<>(event.details());
             details.put("member", link.peer());
             record(event.type(), event.user(), event.address(), details);
@@ -113,10 +111,10 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
      */
     public void connect(ShardGroupRpcClient rpcClient) {
         groupRpcClient = rpcClient;
-        rpcClient.registerHandler(RPC_NAME, in -> {
-            appender.write(AuditEvent.read(in), in.readLong(), in.readLong());
+        rpcClient.registerHandler(AuditRpcs.APPEND, request -> {
+            appender.write(request.event(), request.count(), request.lostBefore());
             rpcClient.awaitCommitted();
-            return Body.NONE;
+            return NoBody.INSTANCE;
         });
     }
 
@@ -160,7 +158,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         LeaderTracker leaderTracker = node.leaderTracker();
         MemberLink link = leaderTracker == null ? null : leaderTracker.links().toLeader();
         if (link != null && link.isWritable()) {
-            InterestReceiver.send(link, MemberLink.Kind.AUDIT, event::writeTo);
+            InterestReceiver.send(link, MemberLink.Kind.AUDIT, out -> AuditRpcs.EVENT.write(out, event));
         }
         @Nullable Duplicates duplicates = duplicatesByEvent.get(event);
         if (duplicates != null) {
@@ -225,11 +223,8 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
             if (rpcClient == null) {
                 throw e;
             }
-            rpcClient.callOwner(appender.roomName(), RPC_NAME, out -> {
-                event.writeTo(out);
-                out.writeLong(count);
-                out.writeLong(lostBefore);
-            });
+            rpcClient.callOwner(
+                    appender.roomName(), AuditRpcs.APPEND, new AuditAppendRequest(event, count, lostBefore));
         }
     }
 

@@ -4,11 +4,8 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.value.RequestParameters;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
+import io.synap.server.data.kv.KeyspaceRpcs.ScanKeysRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -48,12 +45,8 @@ final class KeyScanFilter {
         return glob == null || glob.matches(key, length);
     }
 
-    void writeTo(DataOutputStream out) throws IOException {
-        ShardGroupRpcCodec.write(out, pattern);
-        ShardGroupRpcCodec.write(out, prefix);
-    }
-
-    static KeyScanFilter read(DataInputStream in) throws IOException {
-        return new KeyScanFilter(ShardGroupRpcCodec.readString(in), ShardGroupRpcCodec.readString(in));
+    /** Returns the request with which other shard groups apply this filter. */
+    ScanKeysRequest toRequest(String cursor, int limit) {
+        return new ScanKeysRequest(pattern, new String(prefix, StandardCharsets.UTF_8), cursor, limit);
     }
 }

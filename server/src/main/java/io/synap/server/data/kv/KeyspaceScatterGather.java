@@ -8,17 +8,21 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.control.listing.ScatterGatherNames;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.value.NativeByteString;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.synap.server.data.kv.KeyspaceRpcs.FlushDeadline;
+import io.synap.server.data.kv.KeyspaceRpcs.FlushKeysRequest;
+import io.synap.server.data.kv.KeyspaceRpcs.KeyCountResponse;
+import io.synap.server.data.kv.KeyspaceRpcs.RandomKeyResponse;
+import io.synap.server.data.kv.KeyspaceRpcs.ScanChunk;
+import io.synap.server.data.kv.KeyspaceRpcs.ScanKeysRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,12 +40,6 @@ import org.jspecify.annotations.Nullable;
  * shards is a bit mask, so -1 means all shards. Stateless.
  */
 public final class KeyspaceScatterGather {
-    private static final String COUNT_RPC = "count keys";
-    private static final String FLUSH_RPC = "flush keys";
-    private static final String SCAN_RPC = "scan keys";
-    private static final String RANDOM_KEY_RPC = "random key";
-
-    private static final byte[] EMPTY = {};
     private static final int FLUSH_LOG_BYTES = HashSlots.SHARDS * 512;
 
     /** The number of keys that one scan call on a shard asks for, at most. */
@@ -64,48 +62,34 @@ public final class KeyspaceScatterGather {
      */
     record Page(List<Bytes> keys, @Nullable String cursor) {}
 
-    /**
-     * The result of one scan call on one shard, which cannot be split across pages.
-     *
-     * @param shard {@link HashSlots#SHARDS} after the last shard
-     * @param cursor the cursor before these keys
-     */
-    private record ScanChunk(int shard, String cursor, List<Bytes> keys) {}
-
     private KeyspaceScatterGather() {}
 
     /** Registers the handlers with which this group serves the keyspace RPCs. */
     public static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
-        rpcClient.registerShardHandler(COUNT_RPC, (accessor, shards, request, out) -> {
-            out.writeLong(countLocalKeys(accessor, shards));
-            // A flush starts with this RPC, so also return the time, on this group's clock, after which this group
-            // refuses that flush.
-            out.writeInt(accessor.groups().ownGroup());
-            out.writeLong(rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+        rpcClient.registerShardHandler(KeyspaceRpcs.COUNT, (accessor, shards, _) -> {
+            long count = countLocalKeys(accessor, shards);
+            long deadlineMillis = rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX;
+            return new KeyCountResponse(
+                    count, Optional.of(new FlushDeadline(accessor.groups().ownGroup(), deadlineMillis)));
         });
         RpcAttempts flushAttempts = new RpcAttempts(rpcClient.node(), "flush");
-        rpcClient.registerShardHandler(FLUSH_RPC, (accessor, shards, request, out) -> {
+        rpcClient.registerShardHandler(KeyspaceRpcs.FLUSH, (accessor, _, request) -> {
             // Ignore a delayed attempt if a later retry of the same flush has already arrived.
-            if (flushAttempts.isSuperseded(request)) {
-                out.writeLong(0);
-                return;
+            if (flushAttempts.isSuperseded(request.attempt())) {
+                return 0L;
             }
             accessor.awaitLogSpace(FLUSH_LOG_BYTES);
-            ensureBeforeDeadline(rpcClient.node(), request);
-            out.writeLong(new KvService(accessor).flushAll());
+            ensureBeforeDeadline(rpcClient.node(), request.deadlines());
+            return new KvService(accessor).flushAll();
         });
-        rpcClient.registerShardHandler(RANDOM_KEY_RPC, (accessor, shards, request, out) -> {
-            byte[][] key = {EMPTY};
-            long[] count = {0};
-            accessor.keys().randomEntry(request.readLong(), entry -> {
-                key[0] = keyOf(entry);
-                count[0] = 1;
-            });
-            // Send this group's weight in the random choice: its key count, or 0 if it found no key.
-            out.writeLong(count[0] * Math.max(1, countLocalKeys(accessor, shards)));
-            ShardGroupRpcCodec.write(out, key[0]);
+        rpcClient.registerShardHandler(KeyspaceRpcs.RANDOM_KEY, (accessor, shards, seed) -> {
+            List<Bytes> found = new ArrayList<>(1);
+            accessor.keys().randomEntry(seed, entry -> found.add(Bytes.of(keyOf(entry))));
+            return found.isEmpty()
+                    ? new RandomKeyResponse(0, Bytes.EMPTY)
+                    : new RandomKeyResponse(Math.max(1, countLocalKeys(accessor, shards)), found.getLast());
         });
-        rpcClient.registerShardHandler(SCAN_RPC, KeyspaceScatterGather::handleScan);
+        rpcClient.registerShardHandler(KeyspaceRpcs.SCAN, KeyspaceScatterGather::handleScan);
     }
 
     /**
@@ -113,12 +97,11 @@ public final class KeyspaceScatterGather {
      * request lists each group's deadline, and a group checks only its own, so clocks need not agree. A list without
      * this group's deadline is refused too. An empty list comes from an older server version, and is accepted.
      */
-    private static void ensureBeforeDeadline(DataNode node, DataInputStream deadlines) throws IOException {
-        boolean lacksOwnDeadline = deadlines.available() > 0;
-        while (deadlines.available() > 0) {
-            int group = deadlines.readInt();
-            long deadline = deadlines.readLong();
-            if (group == node.groups().ownGroup() && node.time().now() >= deadline) {
+    private static void ensureBeforeDeadline(DataNode node, List<FlushDeadline> deadlines) {
+        boolean lacksOwnDeadline = !deadlines.isEmpty();
+        for (FlushDeadline deadline : deadlines) {
+            int group = deadline.group();
+            if (group == node.groups().ownGroup() && node.time().now() >= deadline.timeMillis()) {
                 throw new SynapException(ErrorCode.LEADER_LOST, "it has reached group " + group + " too late");
             }
             lacksOwnDeadline &= group != node.groups().ownGroup();
@@ -146,7 +129,11 @@ public final class KeyspaceScatterGather {
     }
 
     static CompletionStage<Long> countKeys(ShardAccessor accessor) {
-        return accessor.groups().scatterGather().start(groupQuery -> sum(groupQuery.query(COUNT_RPC, -1L, EMPTY)));
+        return accessor.groups()
+                .scatterGather()
+                .start(groupQuery -> groupQuery.query(KeyspaceRpcs.COUNT, -1L, NoBody.INSTANCE).stream()
+                        .mapToLong(KeyCountResponse::count)
+                        .sum());
     }
 
     /**
@@ -156,22 +143,20 @@ public final class KeyspaceScatterGather {
      */
     static CompletionStage<Long> flushAllGroups(ShardAccessor accessor) {
         return accessor.groups().scatterGather().start(groupQuery -> {
-            ByteArrayOutputStream deadlines = new ByteArrayOutputStream();
-            for (DataInputStream response : groupQuery.query(COUNT_RPC, -1L, EMPTY)) {
-                // Skip the count. The rest is the group's deadline, which older server versions omit.
-                response.skipNBytes(Long.BYTES);
-                deadlines.writeBytes(response.readAllBytes());
-            }
-            Supplier<byte[]> attempt = RpcAttempts.newRequest();
+            List<FlushDeadline> deadlines = groupQuery.query(KeyspaceRpcs.COUNT, -1L, NoBody.INSTANCE).stream()
+                    .flatMap(response -> response.flushDeadline().stream())
+                    .toList();
+            Supplier<RpcAttempt> attempts = RpcAttempt.newRequest();
             try {
                 // Use a separate timeout. The job's timeout expires before the flush deadlines, so a flush could still
                 // be applied after the client has received the error.
-                return sum(accessor.groups().scatterGather().gather(FLUSH_RPC, -1L, () -> {
-                    ByteArrayOutputStream request = new ByteArrayOutputStream();
-                    request.writeBytes(attempt.get());
-                    request.writeBytes(deadlines.toByteArray());
-                    return request.toByteArray();
-                }));
+                List<Long> counts = accessor.groups()
+                        .scatterGather()
+                        .gather(
+                                KeyspaceRpcs.FLUSH,
+                                -1L,
+                                () -> new FlushKeysRequest(Optional.of(attempts.get()), deadlines));
+                return counts.stream().mapToLong(Long::longValue).sum();
             } catch (SynapException | InterruptedException e) {
                 // The code must be LEADER_LOST, because other codes mean that nothing has changed, and clients retry
                 // them.
@@ -183,27 +168,18 @@ public final class KeyspaceScatterGather {
         });
     }
 
-    private static long sum(List<DataInputStream> responses) throws IOException {
-        long sum = 0;
-        for (DataInputStream response : responses) {
-            sum += response.readLong();
-        }
-        return sum;
-    }
-
     /** Returns a random key, from a group that is chosen in proportion to its number of keys. */
     static CompletionStage<Optional<Bytes>> randomKey(ShardAccessor accessor, long seed) {
         return accessor.groups().scatterGather().start(groupQuery -> {
             RandomGenerator random = new SplittableRandom(seed);
             Optional<Bytes> key = Optional.empty();
             long sum = 0;
-            for (DataInputStream response :
-                    groupQuery.query(RANDOM_KEY_RPC, -1L, ShardGroupRpcCodec.encode(out -> out.writeLong(seed)))) {
-                long count = response.readLong();
+            for (RandomKeyResponse response : groupQuery.query(KeyspaceRpcs.RANDOM_KEY, -1L, seed)) {
+                long count = response.weight();
                 sum += count;
                 // Weighted reservoir sampling.
                 if (count > 0 && random.nextLong(sum) < count) {
-                    key = Optional.of(Bytes.of(ShardGroupRpcCodec.readBytes(response)));
+                    key = Optional.of(response.key());
                 }
             }
             return key;
@@ -256,19 +232,12 @@ public final class KeyspaceScatterGather {
     private static List<ScanChunk> fetchChunks(
             ScatterGather.Shards groupQuery, KeyScanFilter filter, ScanChunk from, int limit)
             throws IOException, InterruptedException {
-        byte[] request = ShardGroupRpcCodec.encode(out -> {
-            filter.writeTo(out);
-            ShardGroupRpcCodec.write(out, from.cursor());
-            out.writeInt(limit);
-        });
+        ScanKeysRequest request = filter.toRequest(from.cursor(), limit);
         List<ScanChunk> chunks = new ArrayList<>();
         ScanChunk end = new ScanChunk(HashSlots.SHARDS, "", List.of());
-        for (DataInputStream in : groupQuery.query(SCAN_RPC, -1L << from.shard(), request)) {
-            ScanChunk chunk = readChunk(in);
-            for (; !chunk.keys().isEmpty(); chunk = readChunk(in)) {
-                chunks.add(chunk);
-            }
-            end = chunk.shard() < end.shard() ? chunk : end;
+        for (List<ScanChunk> response : groupQuery.query(KeyspaceRpcs.SCAN, -1L << from.shard(), request)) {
+            chunks.addAll(response.subList(0, response.size() - 1));
+            end = response.getLast().shard() < end.shard() ? response.getLast() : end;
         }
         int lastShard = end.shard();
         // Keep only the shards up to the lowest one at which a group has stopped. Later keys would leave a gap.
@@ -279,11 +248,12 @@ public final class KeyspaceScatterGather {
     }
 
     /** Responds with the chunks that have keys, followed by an empty chunk that marks where the scan continues. */
-    private static void handleScan(ShardAccessor accessor, long shards, DataInputStream request, DataOutputStream out)
-            throws IOException {
-        KeyScanFilter filter = KeyScanFilter.read(request);
-        long position = ScanCursorCodec.parse(accessor, ShardGroupRpcCodec.readString(request));
-        int remaining = request.readInt();
+    private static List<ScanChunk> handleScan(ShardAccessor accessor, long shards, ScanKeysRequest request) {
+        KeyScanFilter filter = new KeyScanFilter(request.pattern(), request.prefix());
+        long position = ScanCursorCodec.parse(accessor, request.cursor());
+        int remaining = request.limit();
+        List<ScanChunk> chunks = new ArrayList<>();
+        long responseBytes = 0;
         int[] visited = {0};
         for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
             int shard = Long.numberOfTrailingZeros(remainingShards);
@@ -291,9 +261,9 @@ public final class KeyspaceScatterGather {
             position = ScanCursorCodec.shardOf(position) == shard ? position : shard;
             while (ScanCursorCodec.shardOf(position) == shard) {
                 String cursor = ScanCursorCodec.format(accessor, position);
-                if (remaining <= 0 || out.size() >= RESPONSE_BYTES_MAX || visited[0] >= RESPONSE_VISITS_MAX) {
-                    writeChunk(out, new ScanChunk(shard, cursor, List.of()));
-                    return;
+                if (remaining <= 0 || responseBytes >= RESPONSE_BYTES_MAX || visited[0] >= RESPONSE_VISITS_MAX) {
+                    chunks.add(new ScanChunk(shard, cursor, List.of()));
+                    return chunks;
                 }
                 List<Bytes> keys = new ArrayList<>();
                 position = accessor.keys().scan(position, Math.min(CHUNK_KEYS_MAX, remaining), entry -> {
@@ -303,28 +273,13 @@ public final class KeyspaceScatterGather {
                     }
                 });
                 if (!keys.isEmpty()) {
-                    writeChunk(out, new ScanChunk(shard, cursor, keys));
+                    chunks.add(new ScanChunk(shard, cursor, keys));
+                    responseBytes += chunks.getLast().encodedBytes();
                     remaining -= keys.size();
                 }
             }
         }
-        writeChunk(out, new ScanChunk(HashSlots.SHARDS, "", List.of()));
-    }
-
-    private static void writeChunk(DataOutputStream out, ScanChunk chunk) throws IOException {
-        out.writeByte(chunk.shard());
-        out.writeUTF(chunk.cursor());
-        out.writeInt(chunk.keys().size());
-        for (Bytes key : chunk.keys()) {
-            ShardGroupRpcCodec.write(out, key.toArray());
-        }
-    }
-
-    private static ScanChunk readChunk(DataInputStream in) throws IOException {
-        ScanChunk chunk = new ScanChunk(in.readByte(), in.readUTF(), new ArrayList<>());
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            chunk.keys().add(Bytes.of(ShardGroupRpcCodec.readBytes(in)));
-        }
-        return chunk;
+        chunks.add(new ScanChunk(HashSlots.SHARDS, "", List.of()));
+        return chunks;
     }
 }

@@ -5,9 +5,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.cluster.forwarding.InterestSender;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.MemberLinks;
 import java.io.DataInputStream;
@@ -217,7 +217,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
 
     @Override
     protected void write(Interest key, DataOutputStream out) throws IOException {
-        ShardGroupRpcCodec.write(out, key.room.toArray());
+        RpcCodec.BYTES.write(out, key.room);
         out.writeLong(key.id);
         LocalRegistration join = joins.get(key.id);
         if (join != null) {
@@ -228,12 +228,12 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
 
     static void writeMember(DataOutputStream out, PresentMember member) throws IOException {
         out.writeUTF(member.id());
-        ShardGroupRpcCodec.write(out, member.info().toArray());
+        RpcCodec.BYTES.write(out, member.info());
         out.writeLong(member.sinceMillis());
     }
 
     static PresentMember readMember(DataInputStream in) throws IOException {
-        return new PresentMember(in.readUTF(), Bytes.of(ShardGroupRpcCodec.readBytes(in)), 1, in.readLong());
+        return new PresentMember(in.readUTF(), RpcCodec.BYTES.read(in), 1, in.readLong());
     }
 
     @Override
@@ -243,7 +243,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
             return;
         }
         byte type = in.readByte();
-        Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(in));
+        Bytes room = RpcCodec.BYTES.read(in);
         switch (type) {
             case PRESENT -> mirrorMemberOrRefuse(room, readMember(in), resumedRooms.contains(room), 0);
             case JOINED -> mirrorMemberOrRefuse(room, readMember(in), /* announce= */ true, readLeaderMemberCount(in));

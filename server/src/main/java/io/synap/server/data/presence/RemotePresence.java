@@ -3,8 +3,8 @@ package io.synap.server.data.presence;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.forwarding.InterestReceiver;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.topology.MemberLink;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class RemotePresence implements InterestReceiver.Interests {
     /** Applies a join or watch that the follower has reported, or ends it if {@code subscribers} is 0. */
     @Override
     public void set(DataInputStream key, int subscribers) throws IOException {
-        Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(key));
+        Bytes room = RpcCodec.BYTES.read(key);
         PresenceRelay.Interest interest = new PresenceRelay.Interest(room, key.readLong());
         if (subscribers == 0) {
             end(interest);
@@ -127,7 +127,7 @@ final class RemotePresence implements InterestReceiver.Interests {
     private void send(byte type, Bytes room, InterestReceiver.Content body) {
         InterestReceiver.send(link, MemberLink.Kind.PRESENCE, out -> {
             out.writeByte(type);
-            ShardGroupRpcCodec.write(out, room.toArray());
+            RpcCodec.BYTES.write(out, room);
             body.writeTo(out);
         });
     }

@@ -3,7 +3,7 @@ package io.synap.server.data.pubsub;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.BinaryNameEscaper;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.rpc.RpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -146,12 +146,12 @@ public final class ChannelPattern {
     }
 
     void writeTo(DataOutputStream out) throws IOException {
-        ShardGroupRpcCodec.write(out, bytes());
+        RpcCodec.BYTE_ARRAY.write(out, bytes());
         out.writeUTF(kind.name());
     }
 
     static ChannelPattern read(DataInputStream in) throws IOException {
-        byte[] name = ShardGroupRpcCodec.readBytes(in);
+        byte[] name = RpcCodec.BYTE_ARRAY.read(in);
         return switch (Kind.valueOf(in.readUTF())) {
             case CHANNEL -> channel(name);
             case LEVELS -> levels(name);

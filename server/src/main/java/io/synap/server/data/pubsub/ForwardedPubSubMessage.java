@@ -1,6 +1,6 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.rpc.RpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -47,10 +47,10 @@ final class ForwardedPubSubMessage {
     }
 
     void writeTo(DataOutputStream out) throws IOException {
-        ShardGroupRpcCodec.write(out, message.channel());
-        ShardGroupRpcCodec.write(out, message.payload());
+        RpcCodec.BYTE_ARRAY.write(out, message.channel());
+        RpcCodec.BYTE_ARRAY.write(out, message.payload());
         out.writeBoolean(message.isString());
-        ShardGroupRpcCodec.write(out, message.headers());
+        RpcCodec.STRING_MAP.write(out, message.headers());
         out.writeLong(message.timeMillis());
         out.writeBoolean(sharded);
     }
@@ -59,10 +59,10 @@ final class ForwardedPubSubMessage {
     static ForwardedPubSubMessage read(DataInputStream in, long id) throws IOException {
         return new ForwardedPubSubMessage(
                 new PubSubMessage(
-                        ShardGroupRpcCodec.readBytes(in),
-                        ShardGroupRpcCodec.readBytes(in),
+                        RpcCodec.BYTE_ARRAY.read(in),
+                        RpcCodec.BYTE_ARRAY.read(in),
                         in.readBoolean(),
-                        ShardGroupRpcCodec.readStringMap(in),
+                        RpcCodec.STRING_MAP.read(in),
                         id,
                         in.readLong(),
                         null),

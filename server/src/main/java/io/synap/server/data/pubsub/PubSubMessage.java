@@ -2,7 +2,7 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.rpc.RpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -65,13 +65,18 @@ public final class PubSubMessage {
         this.timeMillis = original.timeMillis;
     }
 
+    /** Returns a copy with the ID that this node assigns to a message from another shard group. */
+    PubSubMessage withId(long localId) {
+        return new PubSubMessage(channel, payload, jsonString, headers, localId, timeMillis, subject);
+    }
+
     /** Writes the origin ID and the subject, which a member needs in addition to the {@link ForwardedPubSubMessage}. */
     void writeOrigin(DataOutputStream out) throws IOException {
         out.writeLong(originId);
         out.writeBoolean(subject != null);
         if (subject != null) {
             out.writeUTF(subject.domain.name());
-            ShardGroupRpcCodec.write(out, subject.name);
+            RpcCodec.BYTE_ARRAY.write(out, subject.name);
             out.writeBoolean(subject.keyMiss);
         }
     }
@@ -83,9 +88,7 @@ public final class PubSubMessage {
                 in.readLong(),
                 in.readBoolean()
                         ? new Subject(
-                                PermissionDomain.valueOf(in.readUTF()),
-                                ShardGroupRpcCodec.readBytes(in),
-                                in.readBoolean())
+                                PermissionDomain.valueOf(in.readUTF()), RpcCodec.BYTE_ARRAY.read(in), in.readBoolean())
                         : null);
     }
 

@@ -2,11 +2,9 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -33,11 +31,8 @@ import org.slf4j.LoggerFactory;
  * <em>grants</em> each message at most once for each queue group, and resends the batch with the grants.
  */
 public final class PubSubShardGroupBridge {
-    static final String MESSAGES_RPC = "messages";
-    static final String INTEREST_RPC = "interest";
 
     private static final Logger LOG = LoggerFactory.getLogger(PubSubShardGroupBridge.class);
-    private static final String INTEREST_CHANGED_RPC = "interest changed";
     private static final int SENDERS_MAX = 1_024;
 
     private final PubSubService pubSub;
@@ -62,21 +57,21 @@ public final class PubSubShardGroupBridge {
 
     public static void connect(PubSubService pubSub, ShardGroupRpcClient rpcClient) {
         PubSubShardGroupBridge bridge = new PubSubShardGroupBridge(pubSub, rpcClient);
-        rpcClient.registerHandler(MESSAGES_RPC, bridge::receive);
+        rpcClient.registerHandler(PubSubRpcs.MESSAGES, bridge::receive);
         ShardGroupInterestLog interest = new ShardGroupInterestLog(pubSub.index(), bridge::invalidate);
         pubSub.index().setListener(interest);
         // A role change starts another epoch of the interest log, so that the other groups fetch a full snapshot.
         rpcClient.node().onRoleChange(interest::startEpoch);
-        rpcClient.registerHandler(INTEREST_RPC, request -> {
+        rpcClient.registerHandler(PubSubRpcs.INTEREST, request -> {
             bridge.awaitSubscribers();
             return interest.respond(request);
         });
-        rpcClient.registerHandler(INTEREST_CHANGED_RPC, request -> {
-            PubSubShardGroupOutbox outbox = bridge.outboxes.get(request.readInt());
+        rpcClient.registerHandler(PubSubRpcs.INTEREST_CHANGED, group -> {
+            PubSubShardGroupOutbox outbox = bridge.outboxes.get(group);
             if (outbox != null) {
                 outbox.invalidateInterest();
             }
-            return Body.NONE;
+            return NoBody.INSTANCE;
         });
         pubSub.setBridge(bridge);
     }
@@ -96,7 +91,7 @@ public final class PubSubShardGroupBridge {
         // One RPC covers all invalidations so far. Repeat if more have arrived meanwhile.
         for (int count = unsent.get(); count > 0; count = unsent.addAndGet(-count)) {
             try {
-                var _ = rpcClient.call(group, INTEREST_CHANGED_RPC, out -> out.writeInt(topology.ownGroup()));
+                var _ = rpcClient.call(group, PubSubRpcs.INTEREST_CHANGED, topology.ownGroup());
             } catch (IOException | SynapException e) {
                 LOG.debug("could not notify group {} of changed subscriptions", group, e);
             }
@@ -142,58 +137,38 @@ public final class PubSubShardGroupBridge {
      * Handles a batch from another shard group. Delivers it, unless it is a duplicate or local queue groups need grants
      * first.
      */
-    private synchronized Body receive(DataInputStream in) throws IOException {
+    private synchronized Map<String, BitSet> receive(ForwardedBatch batch) {
         awaitSubscribers();
-        long senderId = in.readLong();
-        long batchSequence = in.readLong();
-        if (batchSequence <= lastBatchBySender.getOrDefault(senderId, 0L)) {
-            return out -> writeBatchIndexes(out, Map.of());
+        if (batch.sequence() <= lastBatchBySender.getOrDefault(batch.senderId(), 0L)) {
+            return Map.of();
         }
-        boolean hasGrants = in.readBoolean();
-        Map<String, BitSet> granted = readBatchIndexes(in);
         Map<String, BitSet> requested = new HashMap<>();
         List<RoutedPubSubMessage> deliveries = new ArrayList<>();
-        for (int next = 0, count = in.readInt(); next < count; next++) {
+        for (int next = 0; next < batch.messages().size(); next++) {
             int index = next;
-            ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextMessageId());
+            ForwardedPubSubMessage forwarded = batch.messages().get(index);
+            PubSubMessage message = forwarded.message().withId(pubSub.nextMessageId());
             CachedChannelSubscribers channelSubscribers =
-                    pubSub.findSubscribers(forwarded.message().channel(), forwarded.isSharded());
+                    pubSub.findSubscribers(message.channel(), forwarded.isSharded());
             // The predicate selects the queue groups that were granted this message. On the first attempt it only
             // collects the grant requests.
-            deliveries.add(RoutedPubSubMessage.of(forwarded.message(), channelSubscribers, queueGroup -> {
-                if (!hasGrants) {
+            deliveries.add(RoutedPubSubMessage.of(message, channelSubscribers, queueGroup -> {
+                if (!batch.hasGrants()) {
                     requested
                             .computeIfAbsent(queueGroup.key(), _ -> new BitSet())
                             .set(index);
                 }
-                BitSet indexes = granted.get(queueGroup.key());
+                BitSet indexes = batch.grants().get(queueGroup.key());
                 return indexes != null && indexes.get(index);
             }));
         }
         if (requested.isEmpty()) {
             deliveries.forEach(pubSub::deliver);
-            lastBatchBySender.putLast(senderId, batchSequence);
+            lastBatchBySender.putLast(batch.senderId(), batch.sequence());
             if (lastBatchBySender.size() > SENDERS_MAX) {
                 var _ = lastBatchBySender.pollFirstEntry();
             }
         }
-        return out -> writeBatchIndexes(out, requested);
-    }
-
-    /** Writes, for each queue group, a bit set of message indexes within a batch. */
-    static void writeBatchIndexes(DataOutputStream out, Map<String, BitSet> indexes) throws IOException {
-        out.writeInt(indexes.size());
-        for (Map.Entry<String, BitSet> entry : indexes.entrySet()) {
-            ShardGroupRpcCodec.write(out, entry.getKey());
-            ShardGroupRpcCodec.write(out, entry.getValue().toByteArray());
-        }
-    }
-
-    static Map<String, BitSet> readBatchIndexes(DataInputStream in) throws IOException {
-        Map<String, BitSet> indexes = new HashMap<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            indexes.put(ShardGroupRpcCodec.readString(in), BitSet.valueOf(ShardGroupRpcCodec.readBytes(in)));
-        }
-        return indexes;
+        return requested;
     }
 }

@@ -2,7 +2,7 @@ package io.synap.server.data.pubsub;
 
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.limit.RetainedHeapLimit;
-import java.io.IOException;
+import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -76,8 +76,7 @@ final class PubSubShardGroupOutbox {
         this.group = group;
         this.interest = new RemoteGroupInterest(
                 rpcClient.node().groups().ownGroup(),
-                request -> rpcClient.callWithRetry(
-                        () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.INTEREST_RPC, request));
+                request -> rpcClient.callWithRetry(() -> group, WAIT_MILLIS_MAX, PubSubRpcs.INTEREST, () -> request));
     }
 
     /** Marks the copy of the group's interest as stale, and wakes the sender thread. */
@@ -109,7 +108,7 @@ final class PubSubShardGroupOutbox {
                     send(batch);
                     reachable = true;
                 }
-            } catch (IOException | RuntimeException e) {
+            } catch (RuntimeException e) {
                 pubSub.countDropped(MessageDropReason.OTHER_GROUP, batch.size());
                 if (reachable) {
                     LOG.warn("published messages do not reach group {}: {}", group, e.getMessage());
@@ -153,7 +152,7 @@ final class PubSubShardGroupOutbox {
      * cluster, it asks for those messages first. The batch is then sent again, granting the ones that no other shard
      * group has claimed.
      */
-    private void send(List<ForwardedPubSubMessage> batch) throws IOException, InterruptedException {
+    private void send(List<ForwardedPubSubMessage> batch) throws InterruptedException {
         if (batch.isEmpty()) {
             return;
         }
@@ -176,17 +175,9 @@ final class PubSubShardGroupOutbox {
      */
     private Map<String, BitSet> callWithBatch(
             List<ForwardedPubSubMessage> batch, long batchSequence, @Nullable Map<String, BitSet> granted)
-            throws IOException, InterruptedException {
-        return PubSubShardGroupBridge.readBatchIndexes(rpcClient.callWithRetry(
-                () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.MESSAGES_RPC, out -> {
-                    out.writeLong(senderId);
-                    out.writeLong(batchSequence);
-                    out.writeBoolean(granted != null);
-                    PubSubShardGroupBridge.writeBatchIndexes(out, granted == null ? Map.of() : granted);
-                    out.writeInt(batch.size());
-                    for (ForwardedPubSubMessage message : batch) {
-                        message.writeTo(out);
-                    }
-                }));
+            throws InterruptedException {
+        ForwardedBatch request = new ForwardedBatch(
+                senderId, batchSequence, granted != null, granted == null ? Map.of() : granted, batch);
+        return rpcClient.callWithRetry(() -> group, WAIT_MILLIS_MAX, PubSubRpcs.MESSAGES, () -> request);
     }
 }

@@ -2,13 +2,14 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
-import java.io.DataInputStream;
-import java.io.IOException;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestEntry;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestRequest;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestUpdate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,7 +24,7 @@ final class RemoteGroupInterest {
     /** Sends the request to the leader of the other group. */
     @FunctionalInterface
     interface Rpc {
-        DataInputStream call(Body request) throws InterruptedException;
+        Optional<InterestUpdate> call(InterestRequest request) throws InterruptedException;
     }
 
     /**
@@ -74,7 +75,7 @@ final class RemoteGroupInterest {
      * @throws SynapException NO_LEADER
      */
     List<ForwardedPubSubMessage> filterSubscribed(List<ForwardedPubSubMessage> batch, boolean outdated)
-            throws IOException, InterruptedException {
+            throws InterruptedException {
         if (!outdated
                 && System.nanoTime() - refreshedNanos < AGE_NANOS_MAX
                 && batch.stream().allMatch(this::hasSubscriber)) {
@@ -108,47 +109,41 @@ final class RemoteGroupInterest {
         return since != null && message.createdNanos() - since >= 0;
     }
 
-    private void refresh() throws IOException, InterruptedException {
+    private void refresh() throws InterruptedException {
         refreshedNanos = System.nanoTime();
         try {
-            apply(rpc.call(out -> {
-                out.writeInt(localGroup);
-                out.writeLong(epoch);
-                out.writeLong(version);
-            }));
+            rpc.call(new InterestRequest(localGroup, epoch, version))
+                    .ifPresentOrElse(this::apply, this::forwardEverything);
         } catch (SynapException e) {
             if (e.code() != ErrorCode.NOT_SUPPORTED) {
                 throw e;
             }
             // The group runs a version without this RPC.
-            clear();
-            wantsEverything = true;
+            forwardEverything();
         }
     }
 
-    /** Applies a response: the changes since {@link #version}, a full snapshot, or a request to send every message. */
-    private void apply(DataInputStream response) throws IOException {
-        byte responseType = response.readByte();
-        if (responseType != ShardGroupInterestLog.CHANGES) {
+    private void forwardEverything() {
+        clear();
+        wantsEverything = true;
+    }
+
+    private void apply(InterestUpdate update) {
+        if (update.isSnapshot()) {
             clear();
         }
-        wantsEverything = responseType == ShardGroupInterestLog.EVERYTHING;
-        if (wantsEverything) {
-            return;
-        }
-        long nextEpoch = response.readLong();
-        long nextVersion = response.readLong();
-        for (int remaining = response.readInt(); remaining > 0; remaining--) {
-            ChannelPattern pattern = ChannelPattern.read(response);
-            long ageNanos = response.readLong();
+        wantsEverything = false;
+        for (InterestEntry entry : update.entries()) {
+            ChannelPattern pattern = entry.pattern();
+            long ageNanos = entry.ageNanos();
             if (ageNanos == ShardGroupInterestLog.REMOVED) {
                 remove(pattern);
             } else {
                 add(pattern, refreshedNanos - ageNanos - ageNanos / DRIFT_DIVISOR);
             }
         }
-        epoch = nextEpoch;
-        version = nextVersion;
+        epoch = update.epoch();
+        version = update.version();
     }
 
     private void add(ChannelPattern pattern, long since) {

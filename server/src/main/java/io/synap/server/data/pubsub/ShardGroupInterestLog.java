@@ -1,17 +1,18 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
-import java.io.DataInputStream;
-import java.io.IOException;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestEntry;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestRequest;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestUpdate;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * A versioned change log of this shard group's interest, meaning its subscribed channels and patterns. Other groups
@@ -28,11 +29,6 @@ final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
      * listing its patterns.
      */
     static final long BYTES_MAX = 1 << 20;
-
-    // The response types.
-    static final byte EVERYTHING = 0;
-    static final byte SNAPSHOT = 1;
-    static final byte CHANGES = 2;
 
     /** Sent in place of the age for a pattern that has lost its last subscriber. */
     static final long REMOVED = -1;
@@ -88,41 +84,28 @@ final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
     }
 
     /** Handles a refresh request. The response covers every subscription that was confirmed before the request. */
-    synchronized Body respond(DataInputStream request) throws IOException {
-        int group = request.readInt();
-        boolean isSameEpoch = request.readLong() == epoch;
-        long lag = version - request.readLong();
-        if (index.patternBytes() > BYTES_MAX) {
-            return out -> out.writeByte(EVERYTHING);
-        }
-        upToDateGroups.add(group);
-        boolean canSendDelta = isSameEpoch && lag <= changes.size();
-        return response(
-                epoch,
-                version,
-                canSendDelta ? changes.stream().skip(changes.size() - lag).toList() : null);
-    }
-
-    /**
-     * Builds a response from the delta, or from a snapshot if the delta is null. The snapshot is read without a lock,
-     * so it can include later changes; applying them again is idempotent.
-     */
-    private Body response(long responseEpoch, long responseVersion, @Nullable List<Change> delta) {
-        return out -> {
-            long now = System.nanoTime();
-            List<Change> entries = delta != null
-                    ? delta
-                    : index.patterns()
-                            .map(pattern -> new Change(pattern, /* added= */ true, now - SNAPSHOT_AGE_NANOS))
-                            .toList();
-            out.writeByte(delta != null ? CHANGES : SNAPSHOT);
-            out.writeLong(responseEpoch);
-            out.writeLong(responseVersion);
-            out.writeInt(entries.size());
-            for (Change change : entries) {
-                change.pattern().writeTo(out);
-                out.writeLong(change.added() ? now - change.nanos() : REMOVED);
+    Optional<InterestUpdate> respond(InterestRequest request) {
+        long responseEpoch;
+        long responseVersion;
+        List<Change> delta;
+        synchronized (this) {
+            if (index.patternBytes() > BYTES_MAX) {
+                return Optional.empty();
             }
-        };
+            upToDateGroups.add(request.group());
+            long lag = version - request.version();
+            boolean canSendDelta = request.epoch() == epoch && lag <= changes.size();
+            delta = canSendDelta ? changes.stream().skip(changes.size() - lag).toList() : null;
+            responseEpoch = epoch;
+            responseVersion = version;
+        }
+        long now = System.nanoTime();
+        // A snapshot is read without the lock, so it can include later changes; applying them again is idempotent.
+        Stream<InterestEntry> entries = delta == null
+                ? index.patterns().map(pattern -> new InterestEntry(pattern, SNAPSHOT_AGE_NANOS))
+                : delta.stream()
+                        .map(change ->
+                                new InterestEntry(change.pattern(), change.added() ? now - change.nanos() : REMOVED));
+        return Optional.of(new InterestUpdate(delta == null, responseEpoch, responseVersion, entries.toList()));
     }
 }

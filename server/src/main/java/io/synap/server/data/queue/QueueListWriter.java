@@ -5,6 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.control.listing.ListingRpcs;
 import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
@@ -64,7 +65,7 @@ final class QueueListWriter implements SlicedReplyWriter {
     /** Returns the listing that collects the same entries from all shard groups of a cluster. */
     static ScatterGatherListing acrossShardGroups() {
         return new ScatterGatherListing(
-                "list queues",
+                ListingRpcs.QUEUES,
                 (shard, after, countMax) ->
                         ScatterGatherListing.first(shard.queues().queuesAfter(after), Queue::name, countMax),
                 (access, name, out) -> {

@@ -5,17 +5,19 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.SystemRecordService;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
+import io.synap.server.data.script.FunctionLibraryRpcs.ReadLibrariesRequest;
+import io.synap.server.data.script.FunctionLibraryRpcs.ReplaceLibrariesRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
@@ -39,9 +41,6 @@ import org.slf4j.LoggerFactory;
 final class FunctionLibrarySync {
     private static final Logger LOG = LoggerFactory.getLogger(FunctionLibrarySync.class);
     private static final String SUBJECT = "function libraries";
-    private static final String READ_RPC = "read libraries";
-    private static final String REPLACE_RPC = "replace libraries";
-    private static final String STAMP_RPC = "stamp libraries";
     /** In group 1, the prefix of one record per group. The record's version is the stamp. */
     private static final String STAMP_RECORD_PREFIX = "copied-functions/";
     /** The record that marks the libraries of this group as a copy. Its value is the stamp. */
@@ -68,10 +67,10 @@ final class FunctionLibrarySync {
 
     static FunctionLibrarySync connect(FunctionLibraryStore store, GlobalStateSync sync) {
         FunctionLibrarySync librarySync = new FunctionLibrarySync(store, sync);
-        sync.rpc().registerHandler(READ_RPC, librarySync::handleRead);
-        sync.rpc().registerHandler(REPLACE_RPC, librarySync::handleReplace);
-        sync.rpc().registerHandler(STAMP_RPC, librarySync::handleStamp);
-        sync.onPull(SUBJECT, librarySync::mergeAndCopyFromFirstGroup);
+        sync.rpc().registerHandler(FunctionLibraryRpcs.READ, librarySync::handleRead);
+        sync.rpc().registerHandler(FunctionLibraryRpcs.REPLACE, librarySync::handleReplace);
+        sync.rpc().registerHandler(FunctionLibraryRpcs.STAMP, librarySync::handleStamp);
+        sync.onPull(SUBJECT, FunctionLibraryRpcs.PULL, librarySync::mergeAndCopyFromFirstGroup);
         return librarySync;
     }
 
@@ -90,7 +89,7 @@ final class FunctionLibrarySync {
                 LOG.debug("a change of the libraries has an unknown outcome", e);
                 throw new SynapException(ErrorCode.LEADER_LOST);
             }
-            sync.notifyGroups(SUBJECT);
+            sync.notifyGroups(SUBJECT, FunctionLibraryRpcs.PULL);
             return true;
         });
     }
@@ -114,11 +113,11 @@ final class FunctionLibrarySync {
 
     /** Sends an RPC to group 1. */
     private interface Rpc {
-        DataInputStream call(String kind, Body body) throws IOException, InterruptedException;
+        <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request) throws IOException, InterruptedException;
     }
 
-    private DataInputStream callFirstGroupOnce(String kind, Body body) throws IOException {
-        return sync.rpc().call(ShardGroupTopology.FIRST, kind, body);
+    private <Q, R> R callFirstGroupOnce(ShardGroupRpc<Q, R> rpc, Q request) throws IOException {
+        return sync.rpc().call(ShardGroupTopology.FIRST, rpc, request);
     }
 
     /**
@@ -135,10 +134,8 @@ final class FunctionLibrarySync {
             change.accept(byName);
             byte[] encoded = FunctionLibraryStore.validateAndEncode(byName);
             try {
-                var _ = callFirstGroupOnce(REPLACE_RPC, out -> {
-                    out.writeUTF(expectedDigest);
-                    ShardGroupRpcCodec.write(out, encoded);
-                });
+                var _ = callFirstGroupOnce(
+                        FunctionLibraryRpcs.REPLACE, new ReplaceLibrariesRequest(expectedDigest, Bytes.of(encoded)));
                 return;
             } catch (SynapException e) {
                 if (e.code() != ErrorCode.VERSION_MISMATCH || attempt == ATTEMPTS_MAX) {
@@ -151,12 +148,11 @@ final class FunctionLibrarySync {
     private Map<String, FunctionLibrary> readFromFirstGroup(Rpc rpc) throws IOException, InterruptedException {
         Map<String, FunctionLibrary> cached = lastReceived;
         SystemRecordState merged = node.records().get(MERGED_RECORD);
-        DataInputStream response = rpc.call(READ_RPC, out -> {
-            out.writeInt(sync.rpc().ownGroupNumber());
-            out.write(merged == null ? new byte[Long.BYTES] : merged.value().toArray());
-            out.writeUTF(digest(cached));
-        });
-        Map<String, FunctionLibrary> current = response.readBoolean() ? decode(response) : cached;
+        long stamp = merged == null ? 0 : RpcCodec.INT64.decode(merged.value().toArray());
+        ReadLibrariesRequest request = new ReadLibrariesRequest(sync.rpc().ownGroupNumber(), stamp, digest(cached));
+        Map<String, FunctionLibrary> current = rpc.call(FunctionLibraryRpcs.READ, request)
+                .map(FunctionLibrarySync::decode)
+                .orElse(cached);
         lastReceived = current;
         return current;
     }
@@ -172,9 +168,8 @@ final class FunctionLibrarySync {
             lastReceived = store.all();
             Map<String, FunctionLibrary> firstGroupLibraries = readFromFirstGroup(this::callFirstGroupOnce);
             if (needsMerge || !digest(firstGroupLibraries).equals(digest(store.all()))) {
-                byte[] stamp = callFirstGroupOnce(
-                                STAMP_RPC, out -> out.writeInt(sync.rpc().ownGroupNumber()))
-                        .readNBytes(Long.BYTES);
+                byte[] stamp = RpcCodec.INT64.encode(
+                        callFirstGroupOnce(FunctionLibraryRpcs.STAMP, sync.rpc().ownGroupNumber()));
                 GlobalStateSync.await(
                         node.records().put(MERGED_RECORD, Bytes.of(stamp), SystemRecordService.ANY_VERSION));
                 GlobalStateSync.await(store.enqueueLocalChange(byName -> {
@@ -203,36 +198,28 @@ final class FunctionLibrarySync {
         }
     }
 
-    /**
-     * Runs in group 1. The request holds the caller's group number, its stamp and the digest of its cached libraries.
-     * The response contains the libraries only if their digest differs.
-     */
-    private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
+    /** Runs in group 1. Responds with the libraries only if their digest differs from the caller's. */
+    private Optional<Bytes> handleRead(ReadLibrariesRequest request) throws IOException, InterruptedException {
         // Require the cluster feature level that supports state shared between groups.
-        node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
-        if (lastStampOf(in.readInt()) < in.readLong()) {
+        node.featureLevel().use(FunctionLibraryRpcs.READ.featureLevel(), /* isMember= */ true);
+        if (lastStampOf(request.group()) < request.stamp()) {
             // A stale leader can have an old stamp too, so confirm leadership before reporting lost writes.
             sync.rpc().awaitCommitted();
             throw new SynapException(
                     ErrorCode.VERSION_MISMATCH, "group 1 has lost changes of the libraries; retry later");
         }
         Map<String, FunctionLibrary> byName = store.all();
-        if (digest(byName).equals(in.readUTF())) {
-            return out -> out.writeBoolean(false);
+        if (digest(byName).equals(request.cachedDigest())) {
+            return Optional.empty();
         }
         sync.rpc().awaitCommitted();
-        return out -> {
-            out.writeBoolean(true);
-            ShardGroupRpcCodec.write(out, FunctionLibraryStore.validateAndEncode(byName));
-        };
+        return Optional.of(Bytes.of(FunctionLibraryStore.validateAndEncode(byName)));
     }
 
     /** Runs in group 1. Rewrites the caller's record, whose value is irrelevant, and responds with its version. */
-    private Body handleStamp(DataInputStream in) throws IOException, InterruptedException {
-        int group = in.readInt();
-        long stamp = GlobalStateSync.await(
+    private long handleStamp(int group) throws IOException, InterruptedException {
+        return GlobalStateSync.await(
                 node.records().put(STAMP_RECORD_PREFIX + group, Bytes.utf8("1"), SystemRecordService.ANY_VERSION));
-        return out -> out.writeLong(stamp);
     }
 
     private long lastStampOf(int group) {
@@ -240,21 +227,20 @@ final class FunctionLibrarySync {
         return record == null ? 0 : record.version();
     }
 
-    private Body handleReplace(DataInputStream in) throws IOException, InterruptedException {
-        String expectedDigest = in.readUTF();
-        Map<String, FunctionLibrary> replacementLibraries = decode(in);
+    private NoBody handleReplace(ReplaceLibrariesRequest request) throws IOException, InterruptedException {
+        Map<String, FunctionLibrary> replacementLibraries = decode(request.libraries());
         GlobalStateSync.await(store.enqueueLocalChange(byName -> {
-            if (!digest(byName).equals(expectedDigest)) {
+            if (!digest(byName).equals(request.expectedDigest())) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other clients are changing the libraries");
             }
             byName.clear();
             byName.putAll(replacementLibraries);
         }));
-        return Body.NONE;
+        return NoBody.INSTANCE;
     }
 
-    private static Map<String, FunctionLibrary> decode(DataInputStream in) throws IOException {
-        return FunctionLibraryStore.decode(ByteBuffer.wrap(ShardGroupRpcCodec.readBytes(in)));
+    private static Map<String, FunctionLibrary> decode(Bytes libraries) {
+        return FunctionLibraryStore.decode(ByteBuffer.wrap(libraries.toArray()));
     }
 
     private static String digest(Map<String, FunctionLibrary> sorted) {

@@ -2,8 +2,9 @@ package io.synap.server.data.topic;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.cluster.sharding.RpcAttempts;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.RpcAttempt;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -19,7 +20,7 @@ import java.util.function.Supplier;
  * One request to the {@link SharedTopicCoordinator}, with retries during a failover or a migration. It holds no thread
  * between attempts. Only the thread of the current attempt accesses it.
  */
-final class CoordinatorCall {
+final class CoordinatorCall<Q> {
     /** A pseudo shard group number that gives the jobs waiting for the coordinator their own threads. */
     static final int COORDINATOR_JOB_GROUP = 0;
 
@@ -35,27 +36,27 @@ final class CoordinatorCall {
             ErrorCode.SHUTTING_DOWN);
 
     @FunctionalInterface
-    interface Request {
+    interface Request<Q> {
         /**
-         * Encodes the request body.
+         * Returns the request of one attempt.
          *
          * @param isRetry whether an earlier attempt may have begun the change
          */
-        byte[] body(boolean isRetry) throws IOException;
+        Q forAttempt(RpcAttempt attempt, boolean isRetry);
     }
 
     private final ScatterGather scatterGather;
-    private final String rpcName;
-    private final Request request;
+    private final ShardGroupRpc<Q, NoBody> rpc;
+    private final Request<Q> request;
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
     private final long deadline =
             System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
-    private final Supplier<byte[]> attemptId = RpcAttempts.newRequest();
+    private final Supplier<RpcAttempt> attempts = RpcAttempt.newRequest();
     private boolean mayHaveBegun;
 
-    CoordinatorCall(ScatterGather scatterGather, String rpcName, Request request) {
+    CoordinatorCall(ScatterGather scatterGather, ShardGroupRpc<Q, NoBody> rpc, Request<Q> request) {
         this.scatterGather = scatterGather;
-        this.rpcName = rpcName;
+        this.rpc = rpc;
         this.request = request;
     }
 
@@ -70,7 +71,8 @@ final class CoordinatorCall {
             var _ = scatterGather
                     .start(
                             COORDINATOR_JOB_GROUP,
-                            _ -> scatterGather.call(ShardGroupTopology.FIRST, rpcName, nextBody()))
+                            _ -> scatterGather.call(
+                                    ShardGroupTopology.FIRST, rpc, request.forAttempt(attempts.get(), mayHaveBegun)))
                     .whenComplete((_, failure) -> {
                         if (failure == null) {
                             result.complete(true);
@@ -81,13 +83,6 @@ final class CoordinatorCall {
         } catch (SynapException e) {
             onFailure(e);
         }
-    }
-
-    private byte[] nextBody() throws IOException {
-        return ShardGroupRpcCodec.encode(out -> {
-            out.write(request.body(mayHaveBegun));
-            out.write(attemptId.get());
-        });
     }
 
     private void onFailure(Throwable failure) {
@@ -104,7 +99,7 @@ final class CoordinatorCall {
     }
 
     private void retry(String reason) {
-        if (System.nanoTime() - deadline <= 0) {
+        if ((rpc.isRetryable() || !mayHaveBegun) && System.nanoTime() - deadline <= 0) {
             RETRY_DELAY.execute(this::attempt);
         } else if (mayHaveBegun) {
             result.completeExceptionally(new SynapException(

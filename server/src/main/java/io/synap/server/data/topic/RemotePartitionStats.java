@@ -1,17 +1,16 @@
 package io.synap.server.data.topic;
 
-import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.synap.server.data.topic.TopicRpcs.PartitionStatsEntry;
+import io.synap.server.data.topic.TopicRpcs.PartitionStatsRequest;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,10 +27,8 @@ import org.jspecify.annotations.Nullable;
 record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
     static final RemotePartitionStats NONE = new RemotePartitionStats(Map.of());
 
-    private static final String READ = "read partition stats";
-
     static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
-        rpcClient.registerShardHandler(READ, RemotePartitionStats::handleRequest);
+        rpcClient.registerShardHandler(TopicRpcs.PARTITION_STATS, RemotePartitionStats::handleRequest);
     }
 
     /** Requests the statistics in parallel from the shard groups that serve these rooms. Does not block. */
@@ -77,65 +74,24 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         for (Bytes room : rooms) {
             shards |= 1L << HashSlots.shardOf(room.toArray());
         }
-        byte[] request = ShardGroupRpcCodec.encode(out -> {
-            ShardGroupRpcCodec.writeNames(out, rooms);
-            if (withHistory) {
-                out.writeBoolean(true);
-            }
-        });
+        PartitionStatsRequest request = new PartitionStatsRequest(rooms, withHistory);
         Map<Bytes, Optional<PartitionStats>> byRoom = new HashMap<>();
-        for (DataInputStream in : groups.query(READ, shards, request)) {
-            while (in.available() > 0) {
-                byRoom.put(
-                        rooms.get(in.readInt()),
-                        in.readBoolean() ? Optional.of(read(in, withHistory)) : Optional.empty());
-            }
+        for (List<PartitionStatsEntry> entries : groups.query(TopicRpcs.PARTITION_STATS, shards, request)) {
+            entries.forEach(entry -> byRoom.put(rooms.get(entry.index()), entry.stats()));
         }
         return new RemotePartitionStats(byRoom);
     }
 
-    private static void handleRequest(ShardAccessor access, long shards, DataInputStream in, DataOutputStream out)
-            throws IOException {
+    private static List<PartitionStatsEntry> handleRequest(
+            ShardAccessor access, long shards, PartitionStatsRequest request) {
         TopicShardLookup lookup = new TopicShardLookup(access);
-        List<Bytes> rooms = ShardGroupRpcCodec.readNames(in);
-        boolean withHistory = in.read() == 1;
+        List<Bytes> rooms = request.rooms();
+        List<PartitionStatsEntry> entries = new ArrayList<>();
         for (int index = 0; index < rooms.size(); index++) {
             if ((shards & lookup.shardBit(rooms.get(index))) != 0) {
-                PartitionStats stats = lookup.roomStats(rooms.get(index));
-                out.writeInt(index);
-                out.writeBoolean(stats != null);
-                if (stats != null) {
-                    write(out, stats, withHistory);
-                }
+                entries.add(new PartitionStatsEntry(index, Optional.ofNullable(lookup.roomStats(rooms.get(index)))));
             }
         }
-    }
-
-    private static void write(DataOutputStream out, PartitionStats stats, boolean withHistory) throws IOException {
-        out.writeLong(stats.epoch());
-        out.writeLong(stats.firstOffset());
-        out.writeLong(stats.nextOffset());
-        out.writeLong(stats.events());
-        out.writeLong(stats.bytes());
-        out.writeLong(stats.config().eventsMax());
-        out.writeLong(stats.config().bytesMax());
-        out.writeLong(stats.config().ageMillisMax());
-        out.writeBoolean(stats.config().compacted());
-        if (withHistory) {
-            out.writeLong(stats.config().memoryBytes());
-            out.writeLong(stats.sealedBytes());
-        }
-    }
-
-    private static PartitionStats read(DataInputStream in, boolean withHistory) throws IOException {
-        return new PartitionStats(
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                new StreamRoom.Config(
-                        in.readLong(), in.readLong(), in.readLong(), in.readBoolean(), withHistory ? in.readLong() : 0),
-                withHistory ? in.readLong() : 0);
+        return entries;
     }
 }

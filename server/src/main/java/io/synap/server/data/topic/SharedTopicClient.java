@@ -6,15 +6,20 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.cluster.sharding.ColocationRules;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.cluster.sharding.MigrationRpcs;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShareTopicsRequest;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
+import io.synap.server.data.topic.TopicRpcs.CreateTopicRequest;
+import io.synap.server.data.topic.TopicRpcs.DeleteTopicRequest;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
@@ -61,7 +66,7 @@ public final class SharedTopicClient {
         long id = random.nextLong();
         // The creation time is 0 until the topic has been created.
         SharedTopic requested = new SharedTopic(topic, SharedTopic.State.CREATING, partitions, 0, id, settings);
-        throw suspend(SharedTopicCoordinator.CREATE_RPC, isRetry -> ShardGroupRpcCodec.encode(requested::writeTo));
+        throw suspend(TopicRpcs.CREATE, (attempt, _) -> new CreateTopicRequest(requested, Optional.of(attempt)));
     }
 
     /** Deletes a shared topic through the coordinator. Returns false if the topic is not shared. */
@@ -74,12 +79,8 @@ public final class SharedTopicClient {
             return false;
         }
         throw suspend(
-                SharedTopicCoordinator.DELETE_RPC,
-                isRetry -> ShardGroupRpcCodec.encode(out -> {
-                    ShardGroupRpcCodec.write(out, topic.toArray());
-                    out.writeLong(shared.id());
-                    out.writeBoolean(isRetry);
-                }));
+                TopicRpcs.DELETE,
+                (attempt, isRetry) -> new DeleteTopicRequest(topic, shared.id(), isRetry, Optional.of(attempt)));
     }
 
     /**
@@ -106,8 +107,10 @@ public final class SharedTopicClient {
             ensureFeatureLevel();
             ScatterGather scatterGather = groups.scatterGather();
             // Target group 0 means that no particular shard group needs an additional update of its copies.
-            CoordinatorCall share = new CoordinatorCall(
-                    scatterGather, ColocationRules.SHARE_TOPICS, _ -> ColocationRules.shareRequest(Set.of(topic), 0));
+            CoordinatorCall<ShareTopicsRequest> share = new CoordinatorCall<>(
+                    scatterGather,
+                    MigrationRpcs.SHARE_TOPICS,
+                    (attempt, _) -> new ShareTopicsRequest(List.of(topic), 0, Optional.of(attempt)));
             // Convert the topic only if it exists. Otherwise the resumed handler finds no shared topic, and fails
             // above.
             throw executor.prepareSuspension(scatterGather
@@ -157,7 +160,7 @@ public final class SharedTopicClient {
         }
     }
 
-    private RuntimeException suspend(String rpcName, CoordinatorCall.Request request) {
-        return executor.prepareSuspension(new CoordinatorCall(groups.scatterGather(), rpcName, request).start());
+    private <Q> RuntimeException suspend(ShardGroupRpc<Q, NoBody> rpc, CoordinatorCall.Request<Q> request) {
+        return executor.prepareSuspension(new CoordinatorCall<>(groups.scatterGather(), rpc, request).start());
     }
 }

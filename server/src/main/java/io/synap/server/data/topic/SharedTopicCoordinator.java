@@ -6,31 +6,40 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.server.cluster.sharding.ColocationRules;
+import io.synap.server.cluster.sharding.MigrationRpcs;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShareTopicsRequest;
 import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.RpcAttempt;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopic.State;
 import io.synap.server.core.topology.SharedTopicTable;
 import io.synap.server.data.topic.SharedTopicCopyStore.Copies;
-import java.io.DataInputStream;
+import io.synap.server.data.topic.TopicRpcs.CreateTopicRequest;
+import io.synap.server.data.topic.TopicRpcs.DeleteTopicRequest;
+import io.synap.server.data.topic.TopicRpcs.TopicCopiesResponse;
+import io.synap.server.data.topic.TopicRpcs.UpdateCopiesRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -63,8 +72,6 @@ import org.slf4j.LoggerFactory;
  * missing parts of active topics are recreated. A topic for which any group has a tombstone is deleted again.
  */
 public final class SharedTopicCoordinator {
-    static final String CREATE_RPC = "create topic";
-    static final String DELETE_RPC = "delete topic";
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedTopicCoordinator.class);
     private static final long RETRY_MILLIS = 500;
@@ -124,21 +131,16 @@ public final class SharedTopicCoordinator {
         coordinator.store.registerRpcHandlers();
         TopicPartExecutor.registerRpcHandlers(rpcClient, limits, coordinator.store);
         RemotePartitionStats.registerRpcHandlers(rpcClient);
-        coordinator.registerHandler(CREATE_RPC, in -> {
-            SharedTopic requested = SharedTopic.read(in);
-            return () -> coordinator.create(requested);
-        });
-        coordinator.registerHandler(DELETE_RPC, in -> {
-            Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
-            long id = in.readLong();
-            boolean isRetry = in.readBoolean();
-            return () -> coordinator.delete(name, id, isRetry);
-        });
-        coordinator.registerHandler(ColocationRules.SHARE_TOPICS, in -> {
-            List<Bytes> names = ShardGroupRpcCodec.readNames(in);
-            int targetGroup = in.readInt();
-            return () -> coordinator.convertToShared(names, targetGroup);
-        });
+        coordinator.registerHandler(
+                TopicRpcs.CREATE, CreateTopicRequest::attempt, request -> coordinator.create(request.topic()));
+        coordinator.registerHandler(
+                TopicRpcs.DELETE,
+                DeleteTopicRequest::attempt,
+                request -> coordinator.delete(request.name(), request.id(), request.isRetry()));
+        coordinator.registerHandler(
+                MigrationRpcs.SHARE_TOPICS,
+                ShareTopicsRequest::attempt,
+                request -> coordinator.convertToShared(request.topics(), request.targetGroup()));
         // A restore from a backup is visible only as a leader change, so every such change invalidates the confirmed
         // copies.
         coordinator.topology.addChangeListener(coordinator::invalidateCopiesAndRequestRepair);
@@ -155,31 +157,26 @@ public final class SharedTopicCoordinator {
     }
 
     @FunctionalInterface
-    private interface Change {
-        void apply() throws IOException, InterruptedException;
+    private interface Change<Q> {
+        void apply(Q request) throws IOException, InterruptedException;
     }
 
-    @FunctionalInterface
-    private interface ChangeReader {
-        Change read(DataInputStream request) throws IOException;
-    }
-
-    private void registerHandler(String rpcName, ChangeReader reader) {
-        rpcClient.registerHandler(rpcName, request -> {
+    private <Q> void registerHandler(
+            ShardGroupRpc<Q, NoBody> rpc, Function<Q, Optional<RpcAttempt>> attempt, Change<Q> change) {
+        rpcClient.registerHandler(rpc, request -> {
             if (!lock.tryLock(LOCK_WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new SynapException(ErrorCode.NO_LEADER, "another change of a topic waits for a shard group");
             }
             try {
-                Change change = reader.read(request);
-                if (attempts.isSuperseded(request)) {
+                if (attempts.isSuperseded(attempt.apply(request))) {
                     throw new IOException("this attempt was superseded by a later attempt of the same change");
                 }
-                change.apply();
+                change.apply(request);
             } finally {
                 lock.unlock();
                 wakeUp.release();
             }
-            return Body.NONE;
+            return NoBody.INSTANCE;
         });
     }
 
@@ -238,9 +235,8 @@ public final class SharedTopicCoordinator {
         SharedTopic current = table.find(requested.name());
         if (current == null) {
             ensureCapacity(List.of(requested));
-            byte[] request = ShardGroupRpcCodec.encode(requested::writeTo);
             // Validate in all affected groups first, because the change cannot be rolled back.
-            var _ = rpcClient.gather(TopicPartExecutor.CHECK_RPC, requested.shards(), () -> request);
+            var _ = rpcClient.gather(TopicRpcs.CHECK, requested.shards(), () -> requested);
             commitAndComplete(List.of(requested));
         } else if (current.id() != requested.id()) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);
@@ -349,7 +345,7 @@ public final class SharedTopicCoordinator {
         }
         rpcClient.awaitCommitted();
         for (List<SharedTopic> page : splitIntoPages(pending)) {
-            commitResults(page, TopicPartExecutor.execute(rpcClient::gather, page));
+            commitResults(page, TopicPartExecutor.execute(rpcClient, page));
         }
         syncAllGroups();
     }
@@ -422,7 +418,7 @@ public final class SharedTopicCoordinator {
         int level =
                 table.all().values().stream().anyMatch(topic -> topic.settings().memoryBytes() != null)
                         ? FeatureLevel.HISTORY
-                        : FeatureLevel.SHARED_TOPICS;
+                        : TopicRpcs.UPDATE_COPIES.featureLevel();
         if (!topology.supportsLevel(group, level)) {
             throw new SynapException(
                     ErrorCode.FEATURE_NOT_READY,
@@ -451,9 +447,9 @@ public final class SharedTopicCoordinator {
      */
     private Copies fetchAndReconcileCopies(int group) throws IOException, InterruptedException {
         long version = store.version();
-        DataInputStream response = rpcClient.call(group, SharedTopicCopyStore.LIST_RPC, Body.NONE);
-        Copies current = Copies.read(response);
-        Set<Long> tombstones = SharedTopicCopyStore.readTombstones(response.readAllBytes());
+        TopicCopiesResponse response = rpcClient.call(group, TopicRpcs.LIST_COPIES, NoBody.INSTANCE);
+        Copies current = Copies.of(response);
+        Set<Long> tombstones = new HashSet<>(response.tombstones());
         tombstones.addAll(store.tombstones());
         Map<Bytes, SharedTopic> adopted = new HashMap<>();
         for (SharedTopic local : table.all().values()) {
@@ -496,20 +492,14 @@ public final class SharedTopicCoordinator {
                 .toList();
         long version = current.version();
         for (List<Bytes> page : changed.isEmpty() ? List.of(changed) : splitIntoPages(changed)) {
-            long expected = version;
             List<SharedTopic> written = page.stream()
                     .filter(desired::containsKey)
                     .map(name -> Objects.requireNonNull(desired.get(name)))
                     .toList();
             List<Bytes> removed =
                     page.stream().filter(name -> !desired.containsKey(name)).toList();
-            version = rpcClient
-                    .call(group, SharedTopicCopyStore.UPDATE_RPC, out -> {
-                        out.writeLong(expected);
-                        SharedTopicCopyStore.writeTopics(out, written);
-                        ShardGroupRpcCodec.writeNames(out, removed);
-                    })
-                    .readLong();
+            version =
+                    rpcClient.call(group, TopicRpcs.UPDATE_COPIES, new UpdateCopiesRequest(version, written, removed));
         }
         return new Copies(version, desired);
     }

@@ -7,19 +7,14 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopicTable;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.synap.server.data.topic.TopicRpcs.TopicCopiesResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -36,8 +31,6 @@ import org.jspecify.annotations.Nullable;
  * 1, changes nothing.
  */
 final class SharedTopicCopyStore {
-    static final String LIST_RPC = "list shared topics";
-    static final String UPDATE_RPC = "update shared topics";
 
     /**
      * The system record whose version is the version of the copies. Its value lists the tombstones as 64-bit integers,
@@ -51,11 +44,10 @@ final class SharedTopicCopyStore {
 
     /** The copies of a group at one version. */
     record Copies(long version, Map<Bytes, SharedTopic> topics) {
-        static Copies read(DataInputStream in) throws IOException {
-            long version = in.readLong();
+        static Copies of(TopicCopiesResponse response) {
             Map<Bytes, SharedTopic> topics = new HashMap<>();
-            readTopics(in).forEach(topic -> topics.put(topic.name(), topic));
-            return new Copies(version, topics);
+            response.topics().forEach(topic -> topics.put(topic.name(), topic));
+            return new Copies(response.version(), topics);
         }
     }
 
@@ -72,20 +64,16 @@ final class SharedTopicCopyStore {
     }
 
     void registerRpcHandlers() {
-        rpcClient.registerHandler(LIST_RPC, request -> {
+        rpcClient.registerHandler(TopicRpcs.LIST_COPIES, _ -> {
             Copies copies = copies();
-            byte[] tombstones = encodedTombstones();
+            List<Long> tombstones = List.copyOf(tombstones());
             rpcClient.awaitCommitted();
-            return out -> {
-                out.writeLong(copies.version());
-                writeTopics(out, copies.topics().values());
-                out.write(tombstones);
-            };
+            return new TopicCopiesResponse(
+                    copies.version(), List.copyOf(copies.topics().values()), tombstones);
         });
-        rpcClient.registerHandler(UPDATE_RPC, request -> {
-            long version = update(request.readLong(), readTopics(request), ShardGroupRpcCodec.readNames(request));
-            return out -> out.writeLong(version);
-        });
+        rpcClient.registerHandler(
+                TopicRpcs.UPDATE_COPIES,
+                request -> update(request.expectedVersion(), request.written(), request.removed()));
     }
 
     /** Whether the group has ever had a shared topic. */
@@ -100,18 +88,8 @@ final class SharedTopicCopyStore {
 
     /** The {@linkplain SharedTopic#tombstone tombstones} of the last topics whose deletion this group has completed. */
     SequencedSet<Long> tombstones() {
-        return readTombstones(encodedTombstones());
-    }
-
-    /**
-     * Decodes tombstones.
-     *
-     * @param encoded the rest of a response to {@link #LIST_RPC}, after its {@link Copies}; empty if the sender's
-     *     release has no tombstones
-     */
-    static SequencedSet<Long> readTombstones(byte[] encoded) {
         SequencedSet<Long> ids = new LinkedHashSet<>();
-        for (ByteBuffer rest = ByteBuffer.wrap(encoded); rest.hasRemaining(); ) {
+        for (ByteBuffer rest = ByteBuffer.wrap(encodedTombstones()); rest.hasRemaining(); ) {
             ids.add(rest.getLong());
         }
         return ids;
@@ -160,14 +138,14 @@ final class SharedTopicCopyStore {
 
     private synchronized long execute(long expectedVersion, List<SharedTopic> written, List<Bytes> removed)
             throws IOException, InterruptedException {
-        node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
+        node.featureLevel().use(TopicRpcs.UPDATE_COPIES.featureLevel(), /* isMember= */ true);
         batch.clear();
         // The compare-and-set comes first, so a version mismatch prevents all other writes.
         batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(removed), expectedVersion));
         for (SharedTopic topic : written) {
             batch.add(new SystemRecordOperation.Put(
                     SharedTopicTable.recordNameOf(topic.name()),
-                    Bytes.of(ShardGroupRpcCodec.encode(topic::writeTo)),
+                    Bytes.of(TopicRpcs.TOPIC.encode(topic)),
                     SystemRecordOperation.ANY_VERSION));
         }
         removed.forEach(topic -> batch.add(removal(topic)));
@@ -193,20 +171,5 @@ final class SharedTopicCopyStore {
     static SystemRecordOperation removal(Bytes topic) {
         return new SystemRecordOperation.Remove(
                 SharedTopicTable.recordNameOf(topic), SystemRecordOperation.ANY_VERSION);
-    }
-
-    static void writeTopics(DataOutputStream out, Collection<SharedTopic> topics) throws IOException {
-        out.writeInt(topics.size());
-        for (SharedTopic topic : topics) {
-            topic.writeTo(out);
-        }
-    }
-
-    static List<SharedTopic> readTopics(DataInputStream in) throws IOException {
-        List<SharedTopic> topics = new ArrayList<>();
-        for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            topics.add(SharedTopic.read(in));
-        }
-        return topics;
     }
 }

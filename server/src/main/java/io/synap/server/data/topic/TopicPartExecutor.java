@@ -10,15 +10,14 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.SharedTopic;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,11 +33,6 @@ import java.util.Set;
  * nothing.
  */
 final class TopicPartExecutor {
-    /** The RPC that validates a creation before it begins. */
-    static final String CHECK_RPC = "check topic";
-
-    private static final String FIND_RPC = "find topic";
-    private static final String EXECUTE_RPC = "change topic parts";
 
     private final ShardAccessor access;
     private final TopicService topics;
@@ -56,48 +50,42 @@ final class TopicPartExecutor {
     }
 
     static void registerRpcHandlers(ShardGroupRpcClient rpcClient, TopicLimits limits, SharedTopicCopyStore copies) {
-        rpcClient.registerShardHandler(FIND_RPC, (access, shardMask, in, out) -> {
-            out.writeBoolean(new TopicShardLookup(access).topic(Bytes.of(in.readAllBytes())) != null);
+        rpcClient.registerShardHandler(
+                TopicRpcs.FIND, (access, _, name) -> new TopicShardLookup(access).topic(name) != null);
+        rpcClient.registerShardHandler(TopicRpcs.CHECK, (access, shardMask, topic) -> {
+            new TopicPartExecutor(access, limits, shardMask).check(topic);
+            return NoBody.INSTANCE;
         });
         rpcClient.registerShardHandler(
-                CHECK_RPC,
-                (access, shardMask, in, out) ->
-                        new TopicPartExecutor(access, limits, shardMask).check(SharedTopic.read(in)));
-        rpcClient.registerShardHandler(
-                EXECUTE_RPC,
-                (access, shardMask, in, out) ->
-                        new TopicPartExecutor(access, limits, shardMask).handleExecute(in, out, copies.tombstones()));
+                TopicRpcs.CHANGE_PARTS,
+                (access, shardMask, pending) ->
+                        new TopicPartExecutor(access, limits, shardMask).handleExecute(pending, copies.tombstones()));
     }
 
     /** Returns whether the topic exists, according to the shard group that serves its name. */
     static boolean exists(ScatterGather.Shards groups, Bytes topic) throws IOException, InterruptedException {
-        byte[] name = topic.toArray();
-        return groups.query(FIND_RPC, 1L << HashSlots.shardOf(name), name)
-                .getFirst()
-                .readBoolean();
+        return groups.query(TopicRpcs.FIND, 1L << HashSlots.shardOf(topic.toArray()), topic)
+                .getFirst();
     }
 
     /**
      * Completes the changes of these topics in all shards, and creates the missing parts of active ones. Returns the
      * metadata of those that exist afterwards.
      */
-    static Map<Bytes, TopicState> execute(ScatterGather.Shards groups, List<SharedTopic> pending)
+    static Map<Bytes, TopicState> execute(ScatterGather groups, List<SharedTopic> pending)
             throws IOException, InterruptedException {
-        byte[] request = ShardGroupRpcCodec.encode(out -> SharedTopicCopyStore.writeTopics(out, pending));
         Map<Bytes, TopicState> stored = new HashMap<>();
         // The mask -1 selects all shards.
-        for (DataInputStream in : groups.query(EXECUTE_RPC, -1L, request)) {
-            while (in.available() > 0) {
-                Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
-                stored.put(name, new TopicState(name, in.readInt(), in.readLong()));
-            }
+        for (List<TopicState> response : groups.gather(TopicRpcs.CHANGE_PARTS, -1L, () -> pending)) {
+            response.forEach(topic -> stored.put(topic.name(), topic));
         }
         return stored;
     }
 
-    private void handleExecute(DataInputStream in, DataOutputStream out, Set<Long> tombstones)
-            throws IOException, InterruptedException {
-        for (SharedTopic topic : SharedTopicCopyStore.readTopics(in)) {
+    private List<TopicState> handleExecute(List<SharedTopic> pending, Set<Long> tombstones)
+            throws InterruptedException {
+        List<TopicState> existing = new ArrayList<>();
+        for (SharedTopic topic : pending) {
             switch (topic.state()) {
                 case CREATING -> create(topic);
                 case DELETING -> {
@@ -114,11 +102,10 @@ final class TopicPartExecutor {
             }
             TopicState stored = isInShards(topic.name()) ? lookup.topic(topic.name()) : null;
             if (stored != null) {
-                ShardGroupRpcCodec.write(out, stored.name().toArray());
-                out.writeInt(stored.partitions());
-                out.writeLong(stored.createdMillis());
+                existing.add(stored);
             }
         }
+        return existing;
     }
 
     /**

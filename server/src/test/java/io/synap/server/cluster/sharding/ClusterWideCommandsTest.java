@@ -18,6 +18,10 @@ import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.testkit.JsonWebSocketClient;
@@ -199,15 +203,15 @@ class ClusterWideCommandsTest {
     @Test
     void flushallThatArrivesAfterItsOwnRetryDoesNotDeleteNewerWrites() throws Exception {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
-        IntFunction<byte[]> attempt =
-                number -> ByteBuffer.allocate(12).putLong(42).putInt(number).array();
-        rpc.gather("flush keys", -1L, () -> attempt.apply(2));
+        IntFunction<Bytes> attempt = number ->
+                Bytes.of(ByteBuffer.allocate(12).putLong(42).putInt(number).array());
+        rpc.gather(RawRpc.scattered("flush keys"), -1L, () -> attempt.apply(2));
         groups.call(2, "SET", "{far}later", "v");
 
         // The handlers of another leader have only the replicated state.
         KeyspaceScatterGather.registerRpcHandlers(
                 (ShardGroupRpcClient) groups.node(2).groups().scatterGather());
-        rpc.gather("flush keys", -1L, () -> attempt.apply(1));
+        rpc.gather(RawRpc.scattered("flush keys"), -1L, () -> attempt.apply(1));
 
         assertThat(command(1, "kv.flushall", "{}").getLong("flushed")).isEqualTo(1);
     }
@@ -237,11 +241,11 @@ class ClusterWideCommandsTest {
     private static void sendTopicCreation(int attempt) throws IOException {
         var settings = new StreamOperation.Settings(null, null, null, null);
         var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
-        rpc.call(1, "create topic", out -> {
+        rpc.call(1, RawRpc.named("create topic"), RawRpc.body(out -> {
             new SharedTopic(Bytes.utf8("late"), SharedTopic.State.CREATING, 2, 0, 7, settings).writeTo(out);
             out.writeLong(42);
             out.writeInt(attempt);
-        });
+        }));
     }
 
     @Test
@@ -273,15 +277,15 @@ class ClusterWideCommandsTest {
 
     private static void sendTimeoutSetting(String seconds, int attempt) throws IOException {
         var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
-        rpc.call(1, "write settings", out -> {
+        rpc.call(1, RawRpc.named("write settings"), RawRpc.body(out -> {
             out.writeBoolean(true);
             out.writeInt(1);
-            ShardGroupRpcCodec.write(out, "resp.idle_timeout_seconds");
-            ShardGroupRpcCodec.write(out, seconds);
+            RpcCodec.STRING.write(out, "resp.idle_timeout_seconds");
+            RpcCodec.STRING.write(out, seconds);
             out.writeLong(1);
             out.writeLong(42);
             out.writeInt(attempt);
-        });
+        }));
     }
 
     @Test
@@ -532,12 +536,42 @@ class ClusterWideCommandsTest {
     }
 
     @Test
+    void rpcWithUnknownOutcomeIsRetriedOnlyIfItsDeclarationAllowsIt() throws Exception {
+        var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        var idempotent = ShardGroupRpc.of("flaky", Idempotence.IDEMPOTENT, RpcCodec.NO_BODY, RpcCodec.INT32);
+        var atMostOnce = ShardGroupRpc.of("flaky", Idempotence.AT_MOST_ONCE, RpcCodec.NO_BODY, RpcCodec.INT32);
+        AtomicInteger attempts = new AtomicInteger();
+        client.registerHandler(idempotent, _ -> {
+            if (attempts.incrementAndGet() % 2 == 1) {
+                throw new IOException("every other response is lost");
+            }
+            return attempts.get();
+        });
+
+        assertThat(client.callWithRetry(() -> 1, 10_000, idempotent, () -> NoBody.INSTANCE))
+                .isEqualTo(2);
+        assertThatThrownBy(() -> client.callWithRetry(() -> 1, 10_000, atMostOnce, () -> NoBody.INSTANCE))
+                .isInstanceOfSatisfying(
+                        SynapException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.LEADER_LOST));
+        assertThat(attempts).hasValue(3);
+    }
+
+    @Test
+    void refusalOfAnOlderGroupNamesTheFeatureLevelOfTheRpc() {
+        var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        var rpc = RawRpc.named("future").sinceLevel(99);
+
+        assertThatThrownBy(() -> client.callWithRetry(() -> 2, 10_000, rpc, () -> Bytes.EMPTY))
+                .hasMessageContainingAll("does not support the RPC 'future'", "needs feature level 99");
+    }
+
+    @Test
     void timeoutOfAMultiShardCommandCoversAllItsStepsTogether() {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         AtomicInteger attempts = new AtomicInteger();
         for (int group = 1; group <= 2; group++) {
             ((ShardGroupRpcClient) groups.node(group).groups().scatterGather())
-                    .registerShardHandler("moving", (_, _, _, _) -> {
+                    .registerShardHandler(RawRpc.scattered("moving"), (_, _, _) -> {
                         attempts.incrementAndGet();
                         throw new SynapException(ErrorCode.SHARD_MOVING);
                     });
@@ -545,7 +579,8 @@ class ClusterWideCommandsTest {
         var secondStep = rpc.startWithTimeout(2000, shards -> {
             for (int step = 1; step <= 2; step++) {
                 attempts.set(0);
-                assertThatThrownBy(() -> shards.query("moving", 1, new byte[0])).isInstanceOf(SynapException.class);
+                assertThatThrownBy(() -> shards.query(RawRpc.scattered("moving"), 1, Bytes.EMPTY))
+                        .isInstanceOf(SynapException.class);
             }
             return attempts.get();
         });

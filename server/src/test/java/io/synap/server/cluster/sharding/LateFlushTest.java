@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.testkit.TwoGroupCluster;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("nightly")
 class LateFlushTest {
-    private static final String FLUSH = "flush keys";
+    private static final ShardGroupRpc<Bytes, Bytes> FLUSH = RawRpc.named("flush keys");
 
     @Test
     void flushallDeliveredAfterItsTimeoutDoesNotDeleteLaterWrites(@TempDir Path folder) throws IOException {
@@ -51,9 +53,9 @@ class LateFlushTest {
 
     private static void assertLateFlushIsRefused(ShardGroupCluster groups) {
         var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
-        List<byte[]> delayed = new CopyOnWriteArrayList<>();
+        List<Bytes> delayed = new CopyOnWriteArrayList<>();
         rpc.registerHandler(FLUSH, request -> {
-            delayed.add(request.readAllBytes());
+            delayed.add(request);
             throw new IOException("the test delays this attempt");
         });
         String reply = groups.post(1, "/command", "{\"command\":\"kv.flushall\",\"payload\":{}}");

@@ -5,10 +5,10 @@ import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
+import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.process.SealedRoom;
 import io.synap.server.testkit.TestServer;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
@@ -18,8 +18,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Observes and disturbs the shard migrations that a member receives. Thread-safe. */
@@ -31,20 +33,25 @@ public record MigrationProbe(TestServer server) {
     }
 
     public void beforeFileChunk(Action action) {
-        before(MigrationFileReceiver.CHUNK_RPC, action);
+        before(MigrationRpcs.FILE_CHUNK, action);
     }
 
     /** For a small shard, the first one loads the image. */
     public void beforePiece(Action action) {
-        before(MigrationTarget.CHUNK_RPC, action);
+        before(MigrationRpcs.SHARD_CHUNK, action);
     }
 
-    private void before(String kind, Action action) {
-        RpcHandler real = Objects.requireNonNull(handlers().get(kind));
-        handlers().put(kind, request -> {
+    private void before(ShardGroupRpc<?, ?> rpc, Action action) {
+        intercept(rpc.name(), real -> request -> {
             action.run();
             return real.handle(request);
         });
+    }
+
+    /** Wraps the handler of any RPC. */
+    void intercept(String rpcName, UnaryOperator<RpcHandler<Object, Object>> wrapper) {
+        var real = endpoint(rpcName);
+        rpcServer().rpcClient().registerHandler(real.rpc(), wrapper.apply(real.handler()));
     }
 
     /** Ends a migration without a retry. */
@@ -53,11 +60,11 @@ public record MigrationProbe(TestServer server) {
     }
 
     void reportLevel(int level) {
-        RpcHandler real = Objects.requireNonNull(handlers().get(ShardGroupStatus.REQUEST));
-        handlers().put(ShardGroupStatus.REQUEST, request -> {
-            byte[] status = ShardGroupRpcCodec.encode(real.handle(request));
+        RpcCodec<ShardGroupStatus> codec = TopologyRpcs.STATUS.responseCodec().apply(Optional.empty());
+        intercept(TopologyRpcs.STATUS.name(), real -> request -> {
+            byte[] status = codec.encode((ShardGroupStatus) real.handle(request));
             ByteBuffer.wrap(status).putInt(status.length - Long.BYTES - Integer.BYTES, level);
-            return ShardGroupStatus.read(new DataInputStream(new ByteArrayInputStream(status)))::writeTo;
+            return codec.decode(status);
         });
     }
 
@@ -101,8 +108,9 @@ public record MigrationProbe(TestServer server) {
     }
 
     @SuppressWarnings("unchecked") // the type of the field
-    private Map<String, RpcHandler> handlers() {
-        return (Map<String, RpcHandler>) field(rpcServer(), "handlers");
+    private ShardGroupRpcServer.Endpoint<Object, Object> endpoint(String rpcName) {
+        var endpoints = (Map<String, ShardGroupRpcServer.Endpoint<Object, Object>>) field(rpcServer(), "endpoints");
+        return Objects.requireNonNull(endpoints.get(rpcName));
     }
 
     private ShardGroupRpcServer rpcServer() {

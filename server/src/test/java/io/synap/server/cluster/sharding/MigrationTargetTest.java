@@ -10,6 +10,7 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.ShardMigrationFrames;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
@@ -21,13 +22,12 @@ import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardRequest;
+import io.synap.server.cluster.sharding.MigrationRpcs.ShardChunkRequest;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -140,31 +140,14 @@ final class MigrationTargetTest {
 
     /** Begins the migration like an older version, which sends no heap size. */
     private void begin(boolean isLeaving, long moves) throws IOException, InterruptedException {
-        Body response = target.handleBegin(input(out -> {
-            out.writeInt(SHARD);
-            out.writeInt(2);
-            out.writeLong(moves);
-            out.writeBoolean(isLeaving);
-            out.writeLong(0);
-            out.writeLong(node.time().now());
-            out.writeInt(1);
-        }));
-        step = input(response).readLong();
+        step = target.handleBegin(new BeginShardRequest(
+                        SHARD, 2, moves, isLeaving, 0, node.time().now(), 1, 0))
+                .fencingToken();
     }
 
     /** Sends the end of an empty image. */
     private void chunk(int then) throws IOException, InterruptedException {
-        Body response = target.handleChunk(input(out -> {
-            out.writeInt(SHARD);
-            out.writeLong(step);
-            out.writeByte(then);
-            out.writeLong(0);
-            out.write(new byte[ShardMigrationFrames.HEADER_BYTES]);
-        }));
-        step = input(response).readLong();
-    }
-
-    private static DataInputStream input(Body body) throws IOException {
-        return ShardLeaderClient.input(ByteBuffer.wrap(ShardGroupRpcCodec.encode(body)));
+        Bytes frames = Bytes.of(new byte[ShardMigrationFrames.HEADER_BYTES]);
+        step = target.handleChunk(new ShardChunkRequest(SHARD, step, then, 0, frames));
     }
 }

@@ -14,11 +14,11 @@ public final class ShardSizeGate {
 
     public ShardSizeGate(DataNode leader) {
         ShardMigrationCommitter committer = new ShardMigrationCommitter(leader);
-        ((ShardGroupRpcClient) leader.groups().scatterGather()).registerHandler(ShardSizeReport.REQUEST, _ -> {
+        ((ShardGroupRpcClient) leader.groups().scatterGather()).registerHandler(TopologyRpcs.SHARD_SIZES, _ -> {
             if (permits.getAndDecrement() <= 0) {
                 throw new IOException(REASON);
             }
-            return ShardSizeReport.measure(leader, committer)::writeTo;
+            return ShardSizeReport.measure(leader, committer);
         });
     }
 

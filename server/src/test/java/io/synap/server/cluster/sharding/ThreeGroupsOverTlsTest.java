@@ -10,19 +10,19 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.testkit.TestCluster;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
@@ -216,11 +216,12 @@ class ThreeGroupsOverTlsTest {
                 .isTrue();
 
         try (ShardLeaderClient client = clients(2).leaderClient(3)) {
-            byte[] status = ShardGroupRpcCodec.encode(ShardGroupStatus.fetch(client)::writeTo);
+            RpcCodec<ShardGroupStatus> codec =
+                    TopologyRpcs.STATUS.responseCodec().apply(Optional.empty());
+            byte[] status = codec.encode(ShardGroupStatus.fetch(client));
             String topology = groups.node(3).groups().topologyRecord();
             int end = new String(status, StandardCharsets.ISO_8859_1).indexOf(topology) + topology.length();
-            assertThat(ShardGroupStatus.read(new DataInputStream(new ByteArrayInputStream(status, 0, end)))
-                            .featureLevel())
+            assertThat(codec.decode(Arrays.copyOf(status, end)).featureLevel())
                     .isEqualTo(ShardGroupTopology.UNREPORTED_LEVEL);
         }
     }

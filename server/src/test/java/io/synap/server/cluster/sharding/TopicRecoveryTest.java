@@ -3,27 +3,20 @@ package io.synap.server.cluster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
-import io.synap.server.cluster.membership.ClusterMemberRuntime;
-import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopicTable;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TwoGroupCluster;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.lang.reflect.Field;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -205,29 +198,13 @@ class TopicRecoveryTest {
     }
 
     /** Answers as a group whose disk has space only for removals. */
-    @SuppressWarnings("unchecked")
-    private void refuseCreations(int group) throws ReflectiveOperationException {
-        ShardGroupRpcServer server = ((ClusterMemberRuntime)
-                        field(groups.member(group).instance(), "clusterComponents"))
-                .shardGroupRpcServer();
-        Map<String, RpcHandler> handlers = (Map<String, RpcHandler>) field(server, "handlers");
-        RpcHandler real = Objects.requireNonNull(handlers.get("change topic parts"));
-        handlers.put("change topic parts", request -> {
-            byte[] bytes = request.readAllBytes();
-            if (!new String(bytes, StandardCharsets.ISO_8859_1).contains(SharedTopic.State.CREATING.name())) {
-                return real.handle(new DataInputStream(new ByteArrayInputStream(bytes)));
+    private void refuseCreations(int group) {
+        new MigrationProbe(groups.member(group)).intercept("change topic parts", real -> request -> {
+            if (request.toString().contains(SharedTopic.State.CREATING.name())) {
+                throw new SynapException(ErrorCode.DISK_FULL, "the disk is full");
             }
-            return out -> {
-                out.writeUTF(ErrorCode.DISK_FULL.name());
-                ShardGroupRpcCodec.write(out, "the disk is full");
-            };
+            return real.handle(request);
         });
-    }
-
-    private static Object field(Object owner, String name) throws ReflectiveOperationException {
-        Field field = owner.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return Objects.requireNonNull(field.get(owner));
     }
 
     @Test
@@ -257,7 +234,7 @@ class TopicRecoveryTest {
                 .records()
                 .put(
                         SharedTopicTable.recordNameOf(topic.name()).toString(),
-                        Bytes.of(ShardGroupRpcCodec.encode(topic::writeTo)),
+                        RawRpc.body(topic::writeTo),
                         SystemRecordService.ANY_VERSION)
                 .toCompletableFuture()
                 .join();

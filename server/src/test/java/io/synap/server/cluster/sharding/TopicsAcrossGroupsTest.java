@@ -381,7 +381,7 @@ class TopicsAcrossGroupsTest {
                 .records()
                 .put(
                         SharedTopicTable.recordNameOf(topic.name()).toString(),
-                        Bytes.of(ShardGroupRpcCodec.encode(topic::writeTo)),
+                        RawRpc.body(topic::writeTo),
                         SystemRecordService.ANY_VERSION));
     }
 }

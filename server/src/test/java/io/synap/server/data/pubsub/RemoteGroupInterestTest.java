@@ -7,10 +7,8 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
-import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestRequest;
+import io.synap.server.data.pubsub.PubSubRpcs.InterestUpdate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +16,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,21 +47,18 @@ class RemoteGroupInterestTest {
         }
     }
 
-    private DataInputStream call(Body request) {
+    private Optional<InterestUpdate> call(InterestRequest request) {
         if (failure != null) {
             throw new SynapException(failure);
         }
         try {
-            DataInputStream response = input(leader.log.respond(input(request)));
-            responseBytes.add(response.available());
-            return response;
+            var codec = PubSubRpcs.INTEREST.responseCodec().apply(request);
+            byte[] response = codec.encode(leader.log.respond(request));
+            responseBytes.add(response.length);
+            return codec.decode(response);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private static DataInputStream input(Body body) throws IOException {
-        return new DataInputStream(new ByteArrayInputStream(ShardGroupRpcCodec.encode(body)));
     }
 
     private static byte[] utf8(String text) {

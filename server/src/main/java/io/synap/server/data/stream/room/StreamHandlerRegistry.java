@@ -2,6 +2,7 @@ package io.synap.server.data.stream.room;
 
 import io.synap.engine.StorageEngine;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.server.control.listing.ListingRpcs;
 import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -39,7 +40,7 @@ import java.util.function.LongConsumer;
 public final class StreamHandlerRegistry {
     /** Lists rooms across all shard groups of a cluster. */
     public static final ScatterGatherListing ROOMS = new ScatterGatherListing(
-            "list rooms",
+            ListingRpcs.ROOMS,
             (shard, after, countMax) ->
                     ScatterGatherListing.first(shard.streams().roomsAfter(after), StreamRoom::name, countMax),
             ScatterGatherListing.Description.NONE);

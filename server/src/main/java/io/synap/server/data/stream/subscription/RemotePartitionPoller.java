@@ -158,9 +158,9 @@ final class RemotePartitionPoller {
             case RemotePartitionReader.Opened opened ->
                 readers.forEach(subscription -> subscription.onOpened(opened.start()));
             case RemotePartitionReader.Failed failed -> fail(readers, failed.reason());
-            case RemotePartitionReader.Fetched fetched -> {
+            case RemotePartitionReader.Fetched(var encodedSlice) -> {
                 long epoch = ((RemotePartitionReader.Fetch) read).epoch();
-                slice.readFrom(RemotePartitionReader.identity(read.room(), epoch), fetched.slice());
+                slice.readFrom(RemotePartitionReader.identity(read.room(), epoch), encodedSlice);
                 readers.forEach(subscription -> subscription.deliver(slice));
                 return slice.count() > 0;
             }

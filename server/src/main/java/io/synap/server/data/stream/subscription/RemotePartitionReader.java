@@ -6,20 +6,19 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.node.HistoryLoad;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.subscription.PartitionRpcs.PartitionResult;
 import io.synap.server.data.stream.subscription.SubscriptionStartPosition.ResolvedStart;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,15 +33,14 @@ import org.jspecify.annotations.Nullable;
  * (a stream), and a slice is a batch of its events. Old events, called history or sealed events, are loaded from disk
  * asynchronously. {@link #call} is the client side. An instance is the server side, and is confined to the thread of
  * its accessor.
- *
- * <p>The response has one entry per completed read: its index in the request, an error code (empty on success), and the
- * result or the error message.
  */
 public final class RemotePartitionReader {
-    private static final String READ_RPC = "read partitions";
 
     /** Once a response has this size, the remaining reads are left for the next request. */
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
+
+    /** The approximate size of an encoded result, without its slice. */
+    private static final int RESULT_OVERHEAD_BYTES = 32;
 
     /** The idle timeout after which loaded history is unpinned if its subscriber does not poll again. */
     private static final long LOAD_RETENTION_MILLIS = 2000;
@@ -72,7 +70,7 @@ public final class RemotePartitionReader {
      *
      * @param slice the serialized slice, to be read with {@link RoomSliceReader#readFrom}
      */
-    record Fetched(DataInputStream slice) implements Result {}
+    record Fetched(Bytes slice) implements Result {}
 
     /** A failed read. A room that was recreated with another epoch is reported as ROOM_NOT_FOUND. */
     record Failed(SynapException reason) implements Result {}
@@ -98,9 +96,9 @@ public final class RemotePartitionReader {
         // The handler has one accessor, and its requests are serialized.
         Map<ShardAccessor, RemotePartitionReader> readers = new HashMap<>();
         rpcClient.registerShardHandler(
-                READ_RPC,
-                (access, shardMask, in, out) -> readers.computeIfAbsent(access, RemotePartitionReader::new)
-                        .respond(shardMask, in, out));
+                PartitionRpcs.READ,
+                (access, shardMask, reads) -> readers.computeIfAbsent(access, RemotePartitionReader::new)
+                        .respond(shardMask, reads));
     }
 
     /**
@@ -113,111 +111,63 @@ public final class RemotePartitionReader {
         for (Read read : reads) {
             shardMask |= 1L << HashSlots.shardOf(read.room().toArray());
         }
-        byte[] request = ShardGroupRpcCodec.encode(out -> {
-            for (Read read : reads) {
-                write(out, read);
-            }
-        });
         Map<Read, Result> results = new LinkedHashMap<>();
-        for (DataInputStream in : groups.query(READ_RPC, shardMask, request)) {
-            while (in.available() > 0) {
-                Read read = reads.get(in.readInt());
-                results.put(read, readResult(read, in));
-            }
+        for (List<PartitionResult> response : groups.query(PartitionRpcs.READ, shardMask, reads)) {
+            response.forEach(entry -> results.put(reads.get(entry.index()), entry.result()));
         }
         return results;
-    }
-
-    private static void write(DataOutputStream out, Read read) throws IOException {
-        ShardGroupRpcCodec.write(out, read.room().toArray());
-        out.writeBoolean(read instanceof Open);
-        switch (read) {
-            case Open open -> open.start().writeTo(out);
-            case Fetch fetch -> {
-                out.writeLong(fetch.epoch());
-                out.writeLong(fetch.offset());
-            }
-        }
-    }
-
-    private static Result readResult(Read read, DataInputStream in) throws IOException {
-        String error = in.readUTF();
-        if (!error.isEmpty()) {
-            return new Failed(new SynapException(ErrorCode.valueOf(error), ShardGroupRpcCodec.readString(in)));
-        }
-        DataInputStream body = new DataInputStream(new ByteArrayInputStream(ShardGroupRpcCodec.readBytes(in)));
-        return switch (read) {
-            case Open open ->
-                new Opened(
-                        new ResolvedStart(identity(open.room(), body.readLong()), body.readLong(), body.readBoolean()));
-            case Fetch ignored -> new Fetched(body);
-        };
     }
 
     static RoomIdentity identity(Bytes room, long epoch) {
         return new RoomIdentity(RoomIdentity.text(room.toArray()), epoch);
     }
 
-    private void respond(long shardMask, DataInputStream in, DataOutputStream out) throws IOException {
-        for (int index = 0; in.available() > 0 && out.size() < RESPONSE_BYTES_MAX; index++) {
-            Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(in));
-            Read read = in.readBoolean()
-                    ? new Open(room, SubscriptionStartPosition.readFrom(in))
-                    : new Fetch(room, in.readLong(), in.readLong());
-            if ((shardMask & 1L << HashSlots.shardOf(room.toArray())) != 0) {
-                writeReadResult(index, read, out);
+    private List<PartitionResult> respond(long shardMask, List<Read> reads) throws IOException {
+        List<PartitionResult> results = new ArrayList<>();
+        long responseBytes = 0;
+        for (int index = 0; index < reads.size() && responseBytes < RESPONSE_BYTES_MAX; index++) {
+            Read read = reads.get(index);
+            Result result = (shardMask & 1L << HashSlots.shardOf(read.room().toArray())) == 0 ? null : execute(read);
+            if (result != null) {
+                results.add(new PartitionResult(index, result));
+                responseBytes += RESULT_OVERHEAD_BYTES + (result instanceof Fetched(Bytes slice) ? slice.length() : 0);
             }
         }
+        return results;
     }
 
     /**
-     * Writes the result of one read, or nothing if its history is still loading. The next poll retries it, so other
-     * reads are not delayed.
+     * Returns the result of one read, or null if its history is still loading. The next poll retries it, so other reads
+     * are not delayed.
      */
-    private void writeReadResult(int index, Read read, DataOutputStream out) throws IOException {
+    private @Nullable Result execute(Read read) throws IOException {
         try {
-            byte[] body = switch (read) {
+            return switch (read) {
                 case Open open -> open(open);
                 case Fetch fetch -> fetch(fetch);
             };
-            if (body == null) {
-                return;
-            }
-            out.writeInt(index);
-            out.writeUTF("");
-            ShardGroupRpcCodec.write(out, body);
         } catch (ShardNotServedException e) {
             // The caller retries the request at the shard's next owner.
             throw e;
         } catch (SynapException e) {
-            if (e.code() == ErrorCode.HISTORY_UNAVAILABLE) {
-                return;
-            }
-            out.writeInt(index);
-            out.writeUTF(e.code().name());
-            ShardGroupRpcCodec.write(out, String.valueOf(e.getMessage()));
+            return e.code() == ErrorCode.HISTORY_UNAVAILABLE ? null : new Failed(e);
         }
     }
 
-    private byte[] open(Open read) throws IOException {
+    private Opened open(Open read) {
         StreamRoom room = streamService.lockAndFindRoom(name.set(read.room().toArray()));
         try {
             if (room == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
             }
-            ResolvedStart start = read.start().resolve(room);
-            return ShardGroupRpcCodec.encode(out -> {
-                out.writeLong(start.identity().epoch());
-                out.writeLong(start.offset());
-                out.writeBoolean(start.recovered());
-            });
+            return new Opened(read.start().resolve(room));
         } finally {
             streamService.unlock();
         }
     }
 
     /** Returns the serialized slice, or null while sealed events are being loaded. */
-    private byte @Nullable [] fetch(Fetch read) throws IOException {
+    private @Nullable Fetched fetch(Fetch read) throws IOException {
         HistoryLoad load = loads.get(read);
         if (load != null && !load.hasEnded()) {
             return null;
@@ -229,7 +179,7 @@ public final class RemotePartitionReader {
                 loads.remove(read);
                 streamService.access().historyReader().retryAfterLoad(load, () -> readSlice(read));
             }
-            return ShardGroupRpcCodec.encode(reader::writeTo);
+            return new Fetched(Bytes.of(RpcCodec.encode((out, slice) -> slice.writeTo(out), reader)));
         } catch (HistoryMissException e) {
             retainLoad(read, e.load());
             return null;

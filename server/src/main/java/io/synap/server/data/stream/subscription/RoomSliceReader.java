@@ -1,11 +1,13 @@
 package io.synap.server.data.stream.subscription;
 
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter;
 import io.synap.server.data.stream.event.RoomIdentity;
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -83,7 +85,8 @@ final class RoomSliceReader {
     }
 
     /** Loads a slice that another shard group has read and serialized with {@link #writeTo}. */
-    void readFrom(RoomIdentity identity, DataInputStream in) throws IOException {
+    void readFrom(RoomIdentity identity, Bytes slice) throws IOException {
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(slice.toArray()));
         clear();
         room = identity;
         trimmedTo = in.readLong();

@@ -3,6 +3,7 @@ package io.synap.server.data.topic.json;
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.control.listing.ListingRpcs;
 import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.node.ShardAccessor;
@@ -13,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** The lists of topics and of their groups, for a cluster with several shard groups. Stateless. */
 public final class TopicListScatterGather {
     public static final ScatterGatherListing TOPICS = new ScatterGatherListing(
-            "list topics", (shard, after, limit) -> shard.topics().topicNames(after, limit), (access, name, out) -> {
+            ListingRpcs.TOPICS,
+            (shard, after, limit) -> shard.topics().topicNames(after, limit),
+            (access, name, out) -> {
                 TopicState topic = access.lockedShard().topics().topic(name.address(), name.length());
                 if (topic == null) {
                     return null;
@@ -23,7 +26,7 @@ public final class TopicListScatterGather {
             });
 
     public static final ScatterGatherListing GROUPS = new ScatterGatherListing(
-            "list consumer groups",
+            ListingRpcs.CONSUMER_GROUPS,
             (shard, after, limit) -> shard.topics().groupNames(after, limit),
             (access, name, out) -> {
                 ExclusiveGroupState group = access.lockedShard().topics().group(name.address(), name.length());

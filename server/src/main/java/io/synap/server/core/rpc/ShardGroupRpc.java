@@ -1,0 +1,83 @@
+package io.synap.server.core.rpc;
+
+import java.util.function.Function;
+
+/**
+ * The declaration of one RPC between shard groups, which its callers and its handler share. Immutable.
+ *
+ * <p>Groups of different releases talk to each other during a rolling upgrade, so the name and the encodings must not
+ * change. {@code ShardGroupRpcGoldenTest} compares them with recorded bytes.
+ *
+ * @param <Q> the request
+ * @param <R> the response
+ * @param name identifies the RPC on the wire and in metrics
+ * @param responseCodec returns the codec of the response to a request
+ * @param featureLevel the level from which the receiving group supports the RPC; callers check it before they send, or
+ *     the handler does before it changes anything
+ * @param hasErrorCode whether the response starts with an error code, through which the handler's {@code SynapException}
+ *     reaches the caller; otherwise the caller gets an {@code IOException}
+ */
+public record ShardGroupRpc<Q, R>(
+        String name,
+        Idempotence idempotence,
+        RpcCodec<Q> requestCodec,
+        Function<Q, RpcCodec<R>> responseCodec,
+        int featureLevel,
+        Admission admission,
+        boolean hasErrorCode) {
+    /** The feature level of an RPC that is sent to any group. A version without the RPC refuses it. */
+    private static final int ANY_LEVEL = 0;
+
+    /** The effect of a duplicate request. It decides whether the client may retry after an unknown outcome. */
+    public enum Idempotence {
+        /** A duplicate has no further effect. */
+        IDEMPOTENT,
+        /** The request has an attempt number or a sequence, by which the handler ignores a delayed duplicate. */
+        DEDUPLICATED,
+        /** A duplicate takes effect again, which is better than losing the request. */
+        AT_LEAST_ONCE,
+        /** A duplicate could take effect again, or fail although the original has succeeded. It is never retried. */
+        AT_MOST_ONCE
+    }
+
+    /** Which members serve an RPC, and for which senders. */
+    public enum Admission {
+        /** The leader serves the groups of its cluster. */
+        CLUSTER_GROUPS,
+        /** Followers serve the RPC too. */
+        ALSO_ON_FOLLOWERS,
+        /** The leader also serves groups that its topology does not list, such as removed ones. */
+        ALSO_UNLISTED_GROUPS,
+        /** The leader also serves other clusters. */
+        ALSO_OTHER_CLUSTERS
+    }
+
+    public static <Q, R> ShardGroupRpc<Q, R> of(
+            String name, Idempotence idempotence, RpcCodec<Q> request, RpcCodec<R> response) {
+        return of(name, idempotence, request, _ -> response);
+    }
+
+    static <Q, R> ShardGroupRpc<Q, R> of(
+            String name, Idempotence idempotence, RpcCodec<Q> request, Function<Q, RpcCodec<R>> response) {
+        return new ShardGroupRpc<>(
+                name, idempotence, request, response, ANY_LEVEL, Admission.CLUSTER_GROUPS, /* hasErrorCode= */ true);
+    }
+
+    public ShardGroupRpc<Q, R> sinceLevel(int level) {
+        return new ShardGroupRpc<>(name, idempotence, requestCodec, responseCodec, level, admission, hasErrorCode);
+    }
+
+    public ShardGroupRpc<Q, R> withAdmission(Admission rule) {
+        return new ShardGroupRpc<>(name, idempotence, requestCodec, responseCodec, featureLevel, rule, hasErrorCode);
+    }
+
+    public ShardGroupRpc<Q, R> withoutErrorCode() {
+        return new ShardGroupRpc<>(
+                name, idempotence, requestCodec, responseCodec, featureLevel, admission, /* hasErrorCode= */ false);
+    }
+
+    /** Whether the request may be sent again after an attempt with an unknown outcome. */
+    public boolean isRetryable() {
+        return idempotence != Idempotence.AT_MOST_ONCE;
+    }
+}

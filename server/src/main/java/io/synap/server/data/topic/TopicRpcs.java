@@ -1,0 +1,124 @@
+package io.synap.server.data.topic;
+
+import static io.synap.server.core.rpc.RpcCodec.BOOLEAN;
+import static io.synap.server.core.rpc.RpcCodec.BYTES;
+import static io.synap.server.core.rpc.RpcCodec.INT32;
+import static io.synap.server.core.rpc.RpcCodec.INT64;
+import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
+import static io.synap.server.core.rpc.RpcCodec.REMAINING_BYTES;
+import static io.synap.server.core.rpc.RpcCodec.fields;
+
+import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.topic.TopicState;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.RpcAttempt;
+import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
+import io.synap.server.core.topology.SharedTopic;
+import java.util.List;
+import java.util.Optional;
+
+/** The RPCs for topics that span several shard groups; see {@link SharedTopicCoordinator}. Stateless. */
+final class TopicRpcs {
+    record CreateTopicRequest(SharedTopic topic, Optional<RpcAttempt> attempt) {}
+
+    /**
+     * Deletes a topic if it still has this ID.
+     *
+     * @param isRetry whether an earlier attempt may have deleted the topic
+     */
+    record DeleteTopicRequest(Bytes name, long id, boolean isRetry, Optional<RpcAttempt> attempt) {}
+
+    /** A group's copies of the shared topics. Earlier versions send no tombstones. */
+    record TopicCopiesResponse(long version, List<SharedTopic> topics, List<Long> tombstones) {}
+
+    record UpdateCopiesRequest(long expectedVersion, List<SharedTopic> written, List<Bytes> removed) {}
+
+    /**
+     * Requests the statistics of partitions.
+     *
+     * @param withHistory whether the response includes {@code memoryBytes} and {@code sealedBytes}, which needs
+     *     {@link FeatureLevel#HISTORY}
+     */
+    record PartitionStatsRequest(List<Bytes> rooms, boolean withHistory) {}
+
+    /** The statistics of the room at an index of the request; empty if the room does not exist. */
+    record PartitionStatsEntry(int index, Optional<PartitionStats> stats) {}
+
+    /** A topic's system record has the same encoding. */
+    static final RpcCodec<SharedTopic> TOPIC = RpcCodec.of((out, topic) -> topic.writeTo(out), SharedTopic::read);
+
+    private static final RpcCodec<Boolean> OMITTED_IF_FALSE =
+            BOOLEAN.optional().convert(flag -> flag.orElse(false), flag -> flag ? Optional.of(true) : Optional.empty());
+    private static final RpcCodec<List<PartitionStatsEntry>> STATS = statsCodec(/* withHistory= */ false);
+    private static final RpcCodec<List<PartitionStatsEntry>> STATS_WITH_HISTORY = statsCodec(/* withHistory= */ true);
+
+    static final ShardGroupRpc<CreateTopicRequest, NoBody> CREATE = ShardGroupRpc.of(
+                    "create topic",
+                    Idempotence.DEDUPLICATED,
+                    fields(CreateTopicRequest.class, TOPIC, RpcAttempt.TRAILER),
+                    NO_BODY)
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    static final ShardGroupRpc<DeleteTopicRequest, NoBody> DELETE = ShardGroupRpc.of(
+                    "delete topic",
+                    Idempotence.DEDUPLICATED,
+                    fields(DeleteTopicRequest.class, BYTES, INT64, BOOLEAN, RpcAttempt.TRAILER),
+                    NO_BODY)
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    static final ShardGroupRpc<NoBody, TopicCopiesResponse> LIST_COPIES = ShardGroupRpc.of(
+                    "list shared topics",
+                    Idempotence.IDEMPOTENT,
+                    NO_BODY,
+                    fields(TopicCopiesResponse.class, INT64, TOPIC.list(), INT64.untilEnd()))
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    /** A compare-and-set, which returns the resulting version of the copies. */
+    static final ShardGroupRpc<UpdateCopiesRequest, Long> UPDATE_COPIES = ShardGroupRpc.of(
+                    "update shared topics",
+                    Idempotence.AT_MOST_ONCE,
+                    fields(UpdateCopiesRequest.class, INT64, TOPIC.list(), BYTES.list()),
+                    INT64)
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    /** Returns whether the topic with this name exists. */
+    static final ScatterRpc<Bytes, Boolean> FIND = ScatterRpc.of(
+                    "find topic", Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN)
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    /** Validates a creation before it begins. */
+    static final ScatterRpc<SharedTopic, NoBody> CHECK =
+            ScatterRpc.of("check topic", Idempotence.IDEMPOTENT, TOPIC, NO_BODY).sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    /** Creates or deletes the parts of topics, and returns the metadata of the topics that exist afterwards. */
+    static final ScatterRpc<List<SharedTopic>, List<TopicState>> CHANGE_PARTS = ScatterRpc.of(
+                    "change topic parts",
+                    Idempotence.IDEMPOTENT,
+                    TOPIC.list(),
+                    fields(TopicState.class, BYTES, INT32, INT64).untilEnd())
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    static final ScatterRpc<PartitionStatsRequest, List<PartitionStatsEntry>> PARTITION_STATS = ScatterRpc.of(
+                    "read partition stats",
+                    Idempotence.IDEMPOTENT,
+                    fields(PartitionStatsRequest.class, BYTES.list(), OMITTED_IF_FALSE),
+                    request -> request.withHistory() ? STATS_WITH_HISTORY : STATS)
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+
+    private TopicRpcs() {}
+
+    private static RpcCodec<List<PartitionStatsEntry>> statsCodec(boolean withHistory) {
+        RpcCodec<Long> historyField = withHistory ? INT64 : RpcCodec.of((_, _) -> {}, _ -> 0L);
+        RpcCodec<StreamRoom.Config> config =
+                fields(StreamRoom.Config.class, INT64, INT64, INT64, BOOLEAN, historyField);
+        RpcCodec<PartitionStats> stats =
+                fields(PartitionStats.class, INT64, INT64, INT64, INT64, INT64, config, historyField);
+        return fields(PartitionStatsEntry.class, INT32, stats.withPresenceFlag())
+                .untilEnd();
+    }
+}
