@@ -17,13 +17,16 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.io.DataInput;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -82,6 +85,29 @@ final class ArchitectureTest {
                     "the classes for RESP handlers",
                     type -> RESP_HANDLER_CLASSES.contains(
                             type.getEnclosingClass().orElse(type).getSimpleName())));
+
+    /** The cluster classes that use threads or clocks without the scheduler, each with its reason. */
+    private static final Map<String, String> SCHEDULER_EXCEPTIONS = Map.of(
+            "EarlyElection",
+            "it parks for computed delays, and takes a late tick for a process pause",
+            "RaftTermGuard",
+            "it waits on the RPC threads of Ratis",
+            "RaftWatermark",
+            "its thread lives as long as the files of Ratis",
+            "RaftStateMachine",
+            "Ratis closes it, and must wait for its checkpoint thread",
+            "RaftGroupClient",
+            "the fan-out of one blocking call must also work during a shutdown",
+            "ClusterQuorumRecovery",
+            "it is an offline command, which runs without a server",
+            "ReplicationThread",
+            "it is on the data path, and parks for the delay that each step returns",
+            "ReplicaDataQuarantine",
+            "it runs after a failed recovery, when no node exists",
+            "SignedGrid",
+            "the grid starts before the node and its scheduler exist",
+            "SeedDiscovery",
+            "Hazelcast calls it as a part of the grid");
 
     @Test
     void architectureChecksCoverTheClassesOfEveryModule() {
@@ -292,6 +318,37 @@ final class ArchitectureTest {
                 .check(CLASSES);
     }
 
+    /** Also fails for a listed exception that is no longer needed. */
+    @Test
+    void clusterCodeTakesThreadsSleepsAndClocksFromTheScheduler() {
+        Stream<String> bypassing = CLASSES.stream()
+                .filter(resideInAnyPackage(
+                        packageOf("server.cluster"), packageOf("server.core.topology"), packageOf("replication.raft")))
+                .filter(type -> type.getAccessesFromSelf().stream().anyMatch(ArchitectureTest::bypassesScheduler))
+                .map(ArchitectureTest::topLevelName)
+                .distinct();
+        assertThat(bypassing)
+                .as("classes that bypass ClusterScheduler")
+                .containsExactlyInAnyOrderElementsOf(SCHEDULER_EXCEPTIONS.keySet());
+    }
+
+    @Test
+    void onlyCodecsReadTheBytesOfShardGroupRpcs() {
+        DescribedPredicate<JavaClass> usesRpcs = describe(
+                "call or handle shard group RPCs",
+                type -> type.getDirectDependenciesFromSelf().stream()
+                        .map(dependency -> dependency.getTargetClass().getSimpleName())
+                        .anyMatch(Set.of("ShardGroupRpc", "ScatterRpc")::contains));
+        noClasses()
+                .that(usesRpcs.or(resideInAnyPackage(
+                        packageOf("server.cluster.sharding"), packageOf("server.cluster.rebalance"))))
+                .and(describe("are not codecs", type -> !topLevelName(type).matches(".*(Codec|Rpcs?)")))
+                .should()
+                .dependOnClassesThat(assignableTo(DataInput.class))
+                .because("each RPC declares its wire format once, and callers and handlers see only records")
+                .check(CLASSES);
+    }
+
     /** Every package is a slice of its own, however deep it lies. */
     private static final class PackageSlices implements SliceAssignment {
         @Override
@@ -322,6 +379,34 @@ final class ArchitectureTest {
 
     private static String packageOf(String module) {
         return "io.synap." + module + "..";
+    }
+
+    private static String topLevelName(JavaClass type) {
+        return type.getEnclosingClass().map(ArchitectureTest::topLevelName).orElse(type.getSimpleName());
+    }
+
+    /** Timed waits for a future or a lock are allowed, as are the timers of an event loop. */
+    private static boolean bypassesScheduler(JavaAccess<?> access) {
+        String owner = access.getTargetOwner().getName();
+        String name = access.getTarget().getName();
+        String signature = access.getTarget().getFullName();
+        return switch (owner) {
+            case "java.lang.System" -> name.equals("nanoTime") || name.equals("currentTimeMillis");
+            case "java.time.Clock" -> name.startsWith("system");
+            case "java.lang.Thread" ->
+                Set.of("<init>", "ofPlatform", "ofVirtual", "startVirtualThread", "sleep")
+                        .contains(name);
+            case "java.util.concurrent.TimeUnit" -> name.equals("sleep");
+            case "java.util.concurrent.locks.LockSupport", "java.util.concurrent.ForkJoinPool", "java.util.Timer" ->
+                true;
+            // A pool is allowed if it is given a thread factory, which must be the scheduler's.
+            case "java.util.concurrent.Executors" -> !signature.contains(".ThreadFactory");
+            case "java.util.concurrent.ThreadPoolExecutor", "java.util.concurrent.ScheduledThreadPoolExecutor" ->
+                name.equals("<init>") && !signature.contains(".ThreadFactory");
+            case "java.util.concurrent.CompletableFuture", "java.util.concurrent.CompletionStage" ->
+                name.equals("delayedExecutor") || (name.endsWith("Async") && !signature.contains(".Executor"));
+            default -> owner.startsWith("java.time.") && signature.endsWith(".now()");
+        };
     }
 
     /** Waiting for a lock is allowed: the operations of a shard are ordered by the lock, which knows its holder. */
