@@ -62,7 +62,9 @@ public final class ClusterSimulation {
         groupSizes.forEach(cluster::addGroup);
         if (stage != Stage.FORWARDING) {
             // With a short log, a member that lags for some seconds needs a full sync.
-            cluster.raft().retainEntries(new RandomChoices(simulator.random("log retention")).oneOf(List.of(100, 300, 100_000)));
+            cluster.raft()
+                    .retainEntries(
+                            new RandomChoices(simulator.random("log retention")).oneOf(List.of(100, 300, 100_000)));
         }
         Deployment deployment = new Deployment(simulator, network, cluster, groupSizes.size());
         SafetyInvariants invariants = new SafetyInvariants(simulator, cluster);
@@ -86,8 +88,12 @@ public final class ClusterSimulation {
         workloads.stopAndCheck();
         convergence.awaitEqualAndIdle();
         summary = "%s; %d faults, %d elections, %d membership changes, %d migrations"
-                .formatted(workloads.summary(), faults.count(), invariants.electionCount(),
-                        deployment.membershipChangeCount(), invariants.migrationCount());
+                .formatted(
+                        workloads.summary(),
+                        faults.count(),
+                        invariants.electionCount(),
+                        deployment.membershipChangeCount(),
+                        invariants.migrationCount());
     }
 
     private List<Integer> drawGroupSizes() {

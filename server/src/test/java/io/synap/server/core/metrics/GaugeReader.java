@@ -20,8 +20,11 @@ public final class GaugeReader {
         sources.forEach(families::collect);
         Map<String, Long> sums = new TreeMap<>();
         for (MetricSnapshot family : families.snapshots()) {
-            if (family instanceof GaugeSnapshot gauge && names.contains(gauge.getMetadata().getName())) {
-                gauge.getDataPoints().forEach(point -> sums.merge(gauge.getMetadata().getName(), (long) point.getValue(), Long::sum));
+            if (family instanceof GaugeSnapshot gauge
+                    && names.contains(gauge.getMetadata().getName())) {
+                gauge.getDataPoints()
+                        .forEach(
+                                point -> sums.merge(gauge.getMetadata().getName(), (long) point.getValue(), Long::sum));
             }
         }
         return sums;

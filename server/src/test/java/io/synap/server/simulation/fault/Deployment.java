@@ -24,6 +24,7 @@ public final class Deployment {
     private final AdminClient admin;
     private final Set<Object> reservedResources = new HashSet<>();
     private final CountDownLatch faultsEnded = new CountDownLatch(1);
+    private CountDownLatch nextTransition = new CountDownLatch(1);
     private int membershipChangeCount;
 
     /** The present nodes of the cluster are the first members. */
@@ -97,11 +98,22 @@ public final class Deployment {
         var _ = faultsEnded.await(duration.toNanos(), TimeUnit.NANOSECONDS);
     }
 
+    /** Like {@link #sleep}, but also ends at the next server start, role change or migration step. */
+    void sleepUntilTransition(Duration max) throws InterruptedException {
+        var _ = isFaultPhase() && nextTransition.await(max.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    void signalTransition() {
+        nextTransition.countDown();
+        nextTransition = new CountDownLatch(1);
+    }
+
     boolean isFaultPhase() {
         return faultsEnded.getCount() > 0;
     }
 
     void endFaultPhase() {
         faultsEnded.countDown();
+        signalTransition();
     }
 }

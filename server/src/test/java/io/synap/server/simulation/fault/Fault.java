@@ -51,7 +51,9 @@ final class Fault implements Closeable {
 
     /** Draws a node that communicates with the focus node: a member of its group, or the leader of another group. */
     SimulatedNode drawPeer() {
-        List<SimulatedNode> others = deployment.members().stream().filter(node -> !node.equals(focus)).toList();
+        List<SimulatedNode> others = deployment.members().stream()
+                .filter(node -> !node.equals(focus))
+                .toList();
         SimulatedNode peer = random.oneOf(others);
         SimulatedNode leader = deployment.cluster().leader(peer.group());
         return peer.group() != focus.group() && leader != null && random.chance(0.8) ? leader : peer;
@@ -77,9 +79,15 @@ final class Fault implements Closeable {
 
     /** Keeps the fault in effect for its duration. The clients are busiest when it begins and when it heals. */
     void hold(String description) throws InterruptedException {
-        trace(description + " for " + duration.toMillis() + " ms");
+        trace(description);
         deployment.workloads().burst(BURST);
-        deployment.sleep(duration);
+        if (random.chance(0.3)) {
+            // Delayed messages and resumed threads then meet a state that lasts only milliseconds.
+            deployment.sleepUntilTransition(duration);
+            deployment.sleep(random.millis(0.05, 30));
+        } else {
+            deployment.sleep(duration);
+        }
         deployment.workloads().burst(BURST);
         trace("heals");
     }

@@ -1,7 +1,6 @@
 package io.synap.server.simulation.fault;
 
 import io.synap.engine.Shard;
-import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.lifecycle.ServerInternals;
 import io.synap.server.simulation.cluster.SimulatedNode;
@@ -103,17 +102,18 @@ public final class FaultInjector {
         });
         for (int index : deployment.workloads().shardsInUse()) {
             Shard shard = data.engine().shard(index);
-            ShardPlacement[] previous = {shard.placement()};
+            long[] lastStep = {shard.lastMigrationSequence()};
             data.onRoleOrPlacementChange(index, () -> {
-                if (node.isLeader() && !shard.placement().equals(previous[0])) {
+                if (node.isLeader() && shard.lastMigrationSequence() != lastStep[0]) {
                     trigger(node);
                 }
-                previous[0] = shard.placement();
+                lastStep[0] = shard.lastMigrationSequence();
             });
         }
     }
 
     private void trigger(SimulatedNode node) {
+        deployment.signalTransition();
         if (remainingTriggers > 0 && random.chance(profile.triggerChance())) {
             remainingTriggers--;
             Duration delay = random.chance(0.7) ? random.millis(0.05, 20) : random.millis(20, 1_000);

@@ -7,11 +7,13 @@ enum FaultKind {
     DELAY(2),
     LINK_LOSS(3),
     ISOLATION(3),
+    LOST_MEMBER(2),
     PARTITION(2),
     REJECTING_FIREWALL(3),
     CONNECTION_RESET(2),
     CONNECTION_STALL(2),
     LATE_DELIVERY(5),
+    LATE_RPC(4),
     CLIENT_LINK_LOSS(3),
     REPLICATION_LAG(3),
     PAUSE(3),
@@ -40,12 +42,14 @@ enum FaultKind {
         return switch (this) {
             case DELAY -> network::delay;
             case LINK_LOSS -> network::loseLink;
+            case LOST_MEMBER -> network::loseMember;
             case ISOLATION -> network::isolate;
             case PARTITION -> network::partition;
             case REJECTING_FIREWALL -> network::rejectConnections;
             case CONNECTION_RESET -> network::resetConnections;
             case CONNECTION_STALL -> network::stallConnections;
             case LATE_DELIVERY -> network::deliverLate;
+            case LATE_RPC -> network::deliverRpcsLate;
             case CLIENT_LINK_LOSS -> network::loseClientLinks;
             case REPLICATION_LAG -> network::delayReplication;
             case PAUSE -> node::pause;

@@ -16,7 +16,13 @@ import java.util.List;
  * @param calmMillisMax the longest time between two episodes
  * @param clockDrift how far the rate of a server's clock can be from 1
  */
-record FaultProfile(List<FaultKind> kinds, double overlapChance, double triggerChance, double longChance, int calmMillisMax, double clockDrift) {
+record FaultProfile(
+        List<FaultKind> kinds,
+        double overlapChance,
+        double triggerChance,
+        double longChance,
+        int calmMillisMax,
+        double clockDrift) {
     /** The leader lease assumes that any two clock rates differ by less than 10 %. */
     private static final double CLOCK_DRIFT_MAX = 0.047;
 
@@ -50,6 +56,12 @@ record FaultProfile(List<FaultKind> kinds, double overlapChance, double triggerC
     @Override
     public String toString() {
         return "%s, overlapping %s, triggered %s, long %s, calm for up to %d ms, clock drift %s"
-                .formatted(kinds.stream().distinct().toList(), overlapChance, triggerChance, longChance, calmMillisMax, clockDrift);
+                .formatted(
+                        kinds.stream().distinct().toList(),
+                        overlapChance,
+                        triggerChance,
+                        longChance,
+                        calmMillisMax,
+                        clockDrift);
     }
 }

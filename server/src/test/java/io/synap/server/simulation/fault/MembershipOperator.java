@@ -34,8 +34,12 @@ public final class MembershipOperator implements Task {
         this.random = new RandomChoices(deployment.simulator().random("membership"));
         this.founders = deployment.members();
         for (int i = 0; i < ADDITIONAL_NODES; i++) {
-            unusedNodes.add(deployment.cluster().addNode(GROUP, "cluster.spare=" + random.chance(0.4),
-                    "cluster.replace_after_seconds=" + random.oneOf(List.of(0, 5, 10))));
+            unusedNodes.add(deployment
+                    .cluster()
+                    .addNode(
+                            GROUP,
+                            "cluster.spare=" + random.chance(0.4),
+                            "cluster.replace_after_seconds=" + random.oneOf(List.of(0, 5, 10))));
         }
     }
 
@@ -46,7 +50,8 @@ public final class MembershipOperator implements Task {
             if (!unusedNodes.isEmpty() && random.chance(0.3)) {
                 add(random.oneOf(unusedNodes));
             } else if (canLose(node) && deployment.tryReserve(node)) {
-                random.<Task>oneOf(List.of(() -> remove(node), () -> replaceDisk(node), () -> keepDown(node))).run();
+                random.<Task>oneOf(List.of(() -> remove(node), () -> replaceDisk(node), () -> keepDown(node)))
+                        .run();
                 deployment.release(node);
             }
             deployment.sleep(random.millis(500, 6_000));
@@ -117,7 +122,8 @@ public final class MembershipOperator implements Task {
     /** Returns the voters if there is a leader and all of them are up to date, and otherwise an empty list. */
     private List<String> fetchVotersIfHealthy() {
         SimulatedNode leader = deployment.cluster().leader(GROUP);
-        HttpConnection.Response response = leader == null ? null : deployment.admin().get(leader, "/api/v1/cluster");
+        HttpConnection.Response response =
+                leader == null ? null : deployment.admin().get(leader, "/api/v1/cluster");
         if (response == null || response.status() != 200) {
             return List.of();
         }
@@ -125,7 +131,9 @@ public final class MembershipOperator implements Task {
         for (JsonNode member : response.json().path("members")) {
             if (List.of("leader", "voter").contains(member.path("role").asText())) {
                 String name = member.path("name").asText();
-                if (!member.path("answers").asBoolean() || member.path("behind").asInt() > LAG_ENTRIES_MAX || !followsLeader(name)) {
+                if (!member.path("answers").asBoolean()
+                        || member.path("behind").asInt() > LAG_ENTRIES_MAX
+                        || !followsLeader(name)) {
                     return List.of();
                 }
                 voters.add(name);

@@ -33,7 +33,8 @@ public final class MigrationOperator implements Task {
     /** Adds group 2 to the cluster, and returns the operator of both groups. */
     public static MigrationOperator joinGroups(Deployment deployment) throws InterruptedException {
         MigrationOperator operator = new MigrationOperator(deployment);
-        operator.postUntilAccepted("add-group", "{'nodes':'" + deployment.cluster().memberList(2) + "'}");
+        operator.postUntilAccepted(
+                "add-group", "{'nodes':'" + deployment.cluster().memberList(2) + "'}");
         return operator;
     }
 

@@ -15,7 +15,11 @@ import java.util.function.IntPredicate;
 final class NetworkFaults {
     /** Selects connections by their server port. Shard group RPCs use the Raft port. */
     private enum Traffic implements IntPredicate {
-        ALL, RAFT, HTTP, RESP, HTTP_AND_RESP;
+        ALL,
+        RAFT,
+        HTTP,
+        RESP,
+        HTTP_AND_RESP;
 
         @Override
         public boolean test(int port) {
@@ -29,7 +33,11 @@ final class NetworkFaults {
         }
     }
 
-    private enum Direction { BOTH, OUTBOUND, INBOUND }
+    private enum Direction {
+        BOTH,
+        OUTBOUND,
+        INBOUND
+    }
 
     private final Fault fault;
     private final Deployment deployment;
@@ -47,7 +55,8 @@ final class NetworkFaults {
         SimulatedNode victim = fault.drawVictim();
         Duration max = random.millis(5, 1_500);
         Direction direction = drawDirection();
-        applyToLinks(List.of(victim), allExcept(List.of(victim)), direction, (from, to) -> network.delay(from, to, max));
+        applyToLinks(
+                List.of(victim), allExcept(List.of(victim)), direction, (from, to) -> network.delay(from, to, max));
         fault.hold("the packets of " + victim + " (" + direction + ") take up to " + max.toMillis() + " ms");
     }
 
@@ -56,12 +65,27 @@ final class NetworkFaults {
     }
 
     void isolate() throws InterruptedException {
-        SimulatedNode victim = fault.drawVictim();
+        isolateFor(fault.drawVictim(), Duration.ZERO);
+    }
+
+    /** Isolates a peer of the focus node until its member session has expired, while the leader usually stays. */
+    void loseMember() throws InterruptedException {
+        isolateFor(fault.drawPeer(), Duration.ofSeconds(15));
+    }
+
+    private void isolateFor(SimulatedNode victim, Duration min) throws InterruptedException {
         // The only member of a group keeps serving its own clients.
         if (deployment.members(victim.group()).size() > 1) {
             fault.onHeal(deployment.workloads().memberCutOff(victim.host()));
         }
-        block(List.of(victim), allExcept(List.of(victim)), Direction.BOTH, Traffic.ALL);
+        applyToLinks(
+                List.of(victim),
+                allExcept(List.of(victim)),
+                Direction.BOTH,
+                (from, to) -> network.block(from, to, Traffic.ALL));
+        fault.trace(victim + " is isolated");
+        deployment.sleep(min);
+        fault.hold(victim + " stays isolated");
     }
 
     /** Separates a shard group, or the focus node with some others, from the rest. */
@@ -69,7 +93,9 @@ final class NetworkFaults {
         List<SimulatedNode> members = deployment.members();
         List<SimulatedNode> side = fault.group().size() < members.size() && random.chance(0.5)
                 ? fault.group()
-                : members.stream().filter(node -> node.equals(fault.focus()) || random.chance(0.2)).toList();
+                : members.stream()
+                        .filter(node -> node.equals(fault.focus()) || random.chance(0.2))
+                        .toList();
         block(side, allExcept(side), drawDirection(), random.chance(0.5) ? Traffic.ALL : drawTraffic());
     }
 
@@ -123,6 +149,17 @@ final class NetworkFaults {
         resetSenders(List.of(sender.host()), receiver.host(), drawTraffic());
     }
 
+    /** Like {@link #deliverLate}, for the RPCs between the leaders of two shard groups, or else between two members. */
+    void deliverRpcsLate() throws IOException, InterruptedException {
+        SimulatedNode focus = fault.focus();
+        SimulatedNode peer = deployment.members().stream()
+                .filter(node -> node.group() != focus.group() && node.isLeader())
+                .findFirst()
+                .orElseGet(fault::drawPeer);
+        boolean reversed = random.chance(0.35);
+        resetSenders(List.of((reversed ? focus : peer).host()), (reversed ? peer : focus).host(), Traffic.RAFT);
+    }
+
     void loseClientLinks() throws IOException, InterruptedException {
         SimulatedHost server = fault.drawVictim().host();
         List<SimulatedHost> allClients = deployment.workloads().clientHosts();
@@ -136,9 +173,12 @@ final class NetworkFaults {
     }
 
     /** Blocks the links briefly before the reset, so that requests or replies are in flight. */
-    private void resetSenders(List<SimulatedHost> senders, SimulatedHost receiver, Traffic traffic) throws IOException, InterruptedException {
+    private void resetSenders(List<SimulatedHost> senders, SimulatedHost receiver, Traffic traffic)
+            throws IOException, InterruptedException {
         fault.trace(traffic + " traffic between " + names(senders) + " and " + receiver.name() + " queues up");
-        List<Closeable> blocks = senders.stream().map(sender -> blockEitherDirection(sender, receiver, traffic)).toList();
+        List<Closeable> blocks = senders.stream()
+                .map(sender -> blockEitherDirection(sender, receiver, traffic))
+                .toList();
         deployment.sleep(random.millis(20, 600));
         senders.forEach(sender -> fault.onHeal(network.resetOneSide(sender, receiver, traffic)));
         for (Closeable block : blocks) {
@@ -148,15 +188,22 @@ final class NetworkFaults {
     }
 
     private Closeable blockEitherDirection(SimulatedHost sender, SimulatedHost receiver, Traffic traffic) {
-        return random.chance(0.65) ? network.block(sender, receiver, traffic) : network.block(receiver, sender, traffic);
+        return random.chance(0.65)
+                ? network.block(sender, receiver, traffic)
+                : network.block(receiver, sender, traffic);
     }
 
-    private void block(List<SimulatedNode> side, List<SimulatedNode> others, Direction direction, Traffic traffic) throws InterruptedException {
+    private void block(List<SimulatedNode> side, List<SimulatedNode> others, Direction direction, Traffic traffic)
+            throws InterruptedException {
         applyToLinks(side, others, direction, (from, to) -> network.block(from, to, traffic));
         fault.hold(traffic + " traffic of " + side + " (" + direction + ") with " + others + " is blocked");
     }
 
-    private void applyToLinks(List<SimulatedNode> side, List<SimulatedNode> others, Direction direction, BiFunction<SimulatedHost, SimulatedHost, Closeable> linkFault) {
+    private void applyToLinks(
+            List<SimulatedNode> side,
+            List<SimulatedNode> others,
+            Direction direction,
+            BiFunction<SimulatedHost, SimulatedHost, Closeable> linkFault) {
         for (SimulatedNode node : side) {
             for (SimulatedNode other : others) {
                 if (direction != Direction.INBOUND) {
@@ -171,7 +218,9 @@ final class NetworkFaults {
 
     /** The result includes the nodes that may join during the fault. */
     private List<SimulatedNode> allExcept(List<SimulatedNode> excluded) {
-        return deployment.cluster().nodes().stream().filter(node -> !excluded.contains(node)).toList();
+        return deployment.cluster().nodes().stream()
+                .filter(node -> !excluded.contains(node))
+                .toList();
     }
 
     private Direction drawDirection() {

@@ -39,7 +39,8 @@ final class NodeFaults {
     }
 
     private void crashAll(List<SimulatedNode> candidates) throws InterruptedException {
-        List<SimulatedNode> victims = candidates.stream().filter(this::tryControl).toList();
+        List<SimulatedNode> victims =
+                candidates.stream().filter(this::tryControl).toList();
         if (victims.isEmpty()) {
             return;
         }
@@ -71,7 +72,9 @@ final class NodeFaults {
     }
 
     void transferLeadership() {
-        String body = random.chance(0.5) ? "{'node':'" + fault.focus() + "'}" : "{'to':'" + random.oneOf(fault.group()) + "'}";
+        String body = random.chance(0.5)
+                ? "{'node':'" + fault.focus() + "'}"
+                : "{'to':'" + random.oneOf(fault.group()) + "'}";
         fault.trace(body);
         var _ = deployment.admin().post(random.oneOf(fault.group()), "drain", body);
     }
@@ -79,7 +82,9 @@ final class NodeFaults {
     /** Slows one disk or those of a whole group. The longest latencies count as a hung disk. */
     void slowDisk() throws InterruptedException {
         List<SimulatedNode> candidates = random.chance(0.25) ? fault.group() : List.of(fault.drawVictim());
-        List<SimulatedNode> victims = candidates.stream().filter(node -> fault.tryReserve(node.disk())).toList();
+        List<SimulatedNode> victims = candidates.stream()
+                .filter(node -> fault.tryReserve(node.disk()))
+                .toList();
         Duration max = random.millis(20, 12_000);
         for (SimulatedNode victim : victims) {
             victim.disk().setLatency(max.dividedBy(2), max);

@@ -24,7 +24,8 @@ public final class ConvergenceCheck {
     @FunctionalInterface
     private interface Condition {
         /** Describes what the member has not reached yet; null if it meets the condition. */
-        @Nullable String findProblem(SimulatedNode node, ServerProbe member, ServerProbe leader);
+        @Nullable
+        String findProblem(SimulatedNode node, ServerProbe member, ServerProbe leader);
     }
 
     private final Deployment deployment;
@@ -40,12 +41,14 @@ public final class ConvergenceCheck {
 
     /** Waits until the members agree on data and shard owners, and hold nothing for clients. All clients must have closed. */
     public void awaitEqualAndIdle() throws InterruptedException {
-        await("the clients have closed", List.of(
-                this::findUnavailability,
-                (_, member, _) -> findOwnershipProblem(member),
-                (_, member, leader) -> findDifference(member, leader),
-                (_, member, _) -> findLeak(member),
-                (node, _, _) -> findUnreadiness(node)));
+        await(
+                "the clients have closed",
+                List.of(
+                        this::findUnavailability,
+                        (_, member, _) -> findOwnershipProblem(member),
+                        (_, member, leader) -> findDifference(member, leader),
+                        (_, member, _) -> findLeak(member),
+                        (node, _, _) -> findUnreadiness(node)));
     }
 
     private void await(String since, List<Condition> conditions) throws InterruptedException {
@@ -53,7 +56,10 @@ public final class ConvergenceCheck {
         long pollMillis = POLL_MILLIS_MIN;
         for (String problem = findProblem(conditions); problem != null; problem = findProblem(conditions)) {
             if (deployment.simulator().now() > deadline) {
-                throw new AssertionError(TIMEOUT.toSeconds() + " s after " + since + ", " + problem);
+                // An exception would close the cluster before its threads are dumped.
+                deployment
+                        .simulator()
+                        .fail(new AssertionError(TIMEOUT.toSeconds() + " s after " + since + ", " + problem));
             }
             deployment.simulator().trace("simulation", "waiting, because " + problem);
             Thread.sleep(pollMillis);
@@ -66,7 +72,8 @@ public final class ConvergenceCheck {
             for (SimulatedNode node : deployment.members()) {
                 ServerProbe member = ServerProbe.of(node);
                 if (member == null) {
-                    return node + " does not run: " + Objects.requireNonNullElse(node.exitReason(), "it starts or stops");
+                    return node + " does not run: "
+                            + Objects.requireNonNullElse(node.exitReason(), "it starts or stops");
                 }
                 SimulatedNode leader = deployment.cluster().leader(node.group());
                 if (leader == null) {
@@ -103,7 +110,8 @@ public final class ConvergenceCheck {
             List<Integer> servingGroups = servingGroups(shard);
             int owner = member.data().groups().owner(shard);
             if (!servingGroups.equals(List.of(owner))) {
-                return "routes shard " + shard + " to group " + owner + ", but the groups " + servingGroups + " serve it";
+                return "routes shard " + shard + " to group " + owner + ", but the groups " + servingGroups
+                        + " serve it";
             }
         }
         return null;
@@ -111,7 +119,8 @@ public final class ConvergenceCheck {
 
     private List<Integer> servingGroups(int shard) {
         return deployment.members().stream()
-                .filter(node -> node.dataNode() instanceof DataNode data && data.engine().shard(shard).isServed())
+                .filter(node -> node.dataNode() instanceof DataNode data
+                        && data.engine().shard(shard).isServed())
                 .map(SimulatedNode::group)
                 .distinct()
                 .toList();
@@ -123,7 +132,8 @@ public final class ConvergenceCheck {
             long leaderSequence = leader.shard(shard).sequence();
             Long digest = member.digest(shard);
             if (sequence != leaderSequence || digest == null || !digest.equals(leader.digest(shard))) {
-                return "differs in shard " + shard + " at sequence " + sequence + " from its leader at " + leaderSequence;
+                return "differs in shard " + shard + " at sequence " + sequence + " from its leader at "
+                        + leaderSequence;
             }
         }
         return null;

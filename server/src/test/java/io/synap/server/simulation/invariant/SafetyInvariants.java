@@ -85,7 +85,8 @@ public final class SafetyInvariants {
     }
 
     private void checkLeader(SimulatedNode node, ServerProbe probe, Shard shard) {
-        Leader leader = new Leader(node, probe.leaderTerm(), probe.data().groups().servedShards());
+        Leader leader =
+                new Leader(node, probe.leaderTerm(), probe.data().groups().servedShards());
         Leader previous = leaders.get(node.group());
         if (previous == null || leader.term() > previous.term()) {
             electionCount++;
@@ -99,7 +100,8 @@ public final class SafetyInvariants {
         leaders.put(node.group(), leader);
         if (started) {
             checkSingleOwner(leader);
-            ownershipEpochs[shard.index()] = Math.max(ownershipEpochs[shard.index()], shard.placement().epoch());
+            ownershipEpochs[shard.index()] =
+                    Math.max(ownershipEpochs[shard.index()], shard.placement().epoch());
         }
     }
 
@@ -120,7 +122,8 @@ public final class SafetyInvariants {
                 other.process().spawn("lease check", () -> {
                     ServerProbe probe = ServerProbe.of(other);
                     if (probe != null && other.isLeader() && probe.leaderTerm() < leader.term() && probe.holdsLease()) {
-                        fail(other + " still holds a read lease, while " + leader.node() + " accepts writes in term " + leader.term());
+                        fail(other + " still holds a read lease, while " + leader.node() + " accepts writes in term "
+                                + leader.term());
                     }
                 });
             }
@@ -131,7 +134,8 @@ public final class SafetyInvariants {
         for (Leader other : leaders.values()) {
             long common = leader.servedShards() & other.servedShards();
             if (!other.equals(leader) && common != 0) {
-                fail(leader.node() + " and " + other.node() + " both accept writes for shard " + Long.numberOfTrailingZeros(common));
+                fail(leader.node() + " and " + other.node() + " both accept writes for shard "
+                        + Long.numberOfTrailingZeros(common));
             }
         }
     }
@@ -168,7 +172,9 @@ public final class SafetyInvariants {
     private void compareDigest(SimulatedNode node, ServerProbe probe, int shard, long sequence) {
         GroupShard key = new GroupShard(node.group(), shard);
         Sample latest = samples.get(key);
-        if (latest != null && (sequence < latest.sequence() || (sequence == latest.sequence() && latest.nodes().contains(node)))) {
+        if (latest != null
+                && (sequence < latest.sequence()
+                        || (sequence == latest.sequence() && latest.nodes().contains(node)))) {
             return;
         }
         Long digest = probe.digest(shard);

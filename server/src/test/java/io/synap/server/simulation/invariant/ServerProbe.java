@@ -22,8 +22,14 @@ import org.jspecify.annotations.Nullable;
 record ServerProbe(SynapServer server) {
     /** The gauges that are zero on a server without clients. */
     private static final List<String> CLIENT_GAUGES = List.of(
-            "resp_connections", "websocket_connections_active", "websocket_subscriptions", "sse_connections_active",
-            "stream_subscribers", "pubsub_subscriptions", "feed_subscribers", "presence_members");
+            "resp_connections",
+            "websocket_connections_active",
+            "websocket_subscriptions",
+            "sse_connections_active",
+            "stream_subscribers",
+            "pubsub_subscriptions",
+            "feed_subscribers",
+            "presence_members");
 
     /** Returns null while the server is down, starts or stops. */
     static @Nullable ServerProbe of(SimulatedNode node) {
@@ -59,7 +65,8 @@ record ServerProbe(SynapServer server) {
     }
 
     /** Returns the digest of a shard; null if a blocked thread holds its lock. */
-    @Nullable Long digest(int index) {
+    @Nullable
+    Long digest(int index) {
         Shard shard = shard(index);
         if (!shard.shardLock().tryLock()) {
             return null;
@@ -74,12 +81,25 @@ record ServerProbe(SynapServer server) {
     /** Returns the amounts that the server holds for clients, without those that are zero. */
     Map<String, Long> clientResources() {
         List<?> sources = (List<?>) field(field(server, "telemetry"), "sources");
-        Map<String, Long> resources = GaugeReader.read(sources.stream().map(MetricSource.class::cast).toList(), CLIENT_GAUGES);
-        resources.put("blocked requests", IntStream.range(0, HashSlots.SHARDS).mapToLong(data().waiters()::waiterCount).sum());
-        resources.put("queues with consumers", (long) map(data().deliveries(), "queues").size());
-        resources.put("forwarded connections and requests", map(leaderTracker().sessionTable(), "sessionsByEpoch").values().stream()
-                .mapToLong(session -> map(session, "connections").size()).sum());
-        resources.put("RESP buffer bytes", ((RespSharedState) field(field(server, "resp"), "shared")).buffers().usedBytes());
+        Map<String, Long> resources =
+                GaugeReader.read(sources.stream().map(MetricSource.class::cast).toList(), CLIENT_GAUGES);
+        resources.put(
+                "blocked requests",
+                IntStream.range(0, HashSlots.SHARDS)
+                        .mapToLong(data().waiters()::waiterCount)
+                        .sum());
+        resources.put("queues with consumers", (long)
+                map(data().deliveries(), "queues").size());
+        resources.put(
+                "forwarded connections and requests",
+                map(leaderTracker().sessionTable(), "sessionsByEpoch").values().stream()
+                        .mapToLong(session -> map(session, "connections").size())
+                        .sum());
+        resources.put(
+                "RESP buffer bytes",
+                ((RespSharedState) field(field(server, "resp"), "shared"))
+                        .buffers()
+                        .usedBytes());
         resources.values().removeIf(amount -> amount == 0);
         return resources;
     }
