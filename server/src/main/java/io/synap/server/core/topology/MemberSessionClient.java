@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * forwarded connection or HTTP request carries a <em>ticket</em>: a fencing token made of the epoch and a sequence
  * number. To abandon a request, this node <em>revokes</em> its ticket in the next heartbeat. Further tickets are issued
  * only after the leader has confirmed all earlier revocations. Each session has at most one heartbeat in flight.
+ *
+ * <p>After a failed heartbeat, no ticket is issued until one succeeds. The waiting requests thus share the heartbeats'
+ * connection attempts to an unreachable leader, and those back off.
  */
 public final class MemberSessionClient {
     /** Sends heartbeats to one of the leader's client ports. */
@@ -80,6 +83,7 @@ public final class MemberSessionClient {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberSessionClient.class);
     private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long BACKOFF_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
      * Tickets are issued only this long after the last confirmed heartbeat was sent. Half the session timeout leaves a
@@ -126,6 +130,7 @@ public final class MemberSessionClient {
     /** Sets the Raft term in which this node leads, or {@link SessionHeartbeat#NOT_LEADING}. */
     public synchronized void setLeadingTerm(long raftTerm) {
         leadingTerm = raftTerm;
+        sessions.values().forEach(Session::resetBackoff);
         sessions.values().forEach(Session::sendHeartbeatIfDue);
     }
 
@@ -153,6 +158,9 @@ public final class MemberSessionClient {
         if (session.canIssueTicket()) {
             return CompletableFuture.completedFuture(session.issueTicket());
         }
+        if (session.isBackingOff() && (supportGuaranteed || session.epoch != NO_EPOCH)) {
+            return CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
+        }
         CompletableFuture<Ticket> ticket = new CompletableFuture<>();
         session.waiters.add(ticket);
         session.sendHeartbeatIfDue();
@@ -162,7 +170,12 @@ public final class MemberSessionClient {
     /** Fails the tickets that wait for a former leader of a group, so that their requests need not wait for its timeout. */
     public synchronized void leaderChanged(int group, String leaderName) {
         for (Session session : sessions.values()) {
-            if (session.leader.group() == group && !session.leader.name().equals(leaderName)) {
+            if (session.leader.group() != group) {
+                continue;
+            }
+            if (session.leader.name().equals(leaderName)) {
+                session.resetBackoff();
+            } else {
                 // The failed waiters stay in the list, because the heartbeat in flight identifies its waiters by their
                 // list positions.
                 session.failWaiters();
@@ -218,6 +231,9 @@ public final class MemberSessionClient {
         /** This node's leading term in the last confirmed heartbeat. */
         long confirmedTerm;
 
+        /** The send time of the first of the consecutive failed heartbeats. */
+        long failingSinceNanos;
+
         boolean heartbeatInFlight;
         boolean lastHeartbeatFailed;
 
@@ -230,12 +246,23 @@ public final class MemberSessionClient {
 
         /**
          * Whether a ticket can be issued at once: the session is open, the leader knows all revocations and the current
-         * term, and its confirmation is recent.
+         * term, and it has recently confirmed the last heartbeat.
          */
         boolean canIssueTicket() {
             return epoch != NO_EPOCH
+                    && !lastHeartbeatFailed
                     && !hasUnconfirmedChanges()
                     && nanoClock.getAsLong() - confirmedNanos < CONFIRMED_NANOS_MAX;
+        }
+
+        /** The backoff is a quarter of the outage so far, so that it barely prolongs a short one. */
+        boolean isBackingOff() {
+            long backoffNanos = Math.min((sentNanos - failingSinceNanos) / 4, BACKOFF_NANOS_MAX);
+            return lastHeartbeatFailed && !heartbeatInFlight && nanoClock.getAsLong() - sentNanos < backoffNanos;
+        }
+
+        void resetBackoff() {
+            failingSinceNanos = nanoClock.getAsLong();
         }
 
         private boolean hasUnconfirmedChanges() {
@@ -327,6 +354,9 @@ public final class MemberSessionClient {
         }
 
         private void onHeartbeatFailed() {
+            if (!lastHeartbeatFailed) {
+                failingSinceNanos = sentNanos;
+            }
             lastHeartbeatFailed = true;
             failWaiters();
             waiters.clear();

@@ -129,9 +129,42 @@ class MemberSessionTest {
 
         advanceSeconds(120, waiting);
         partitioned = false;
+        nanos += TimeUnit.MILLISECONDS.toNanos(100);
         connect(member);
         assertThat(admits(late)).isFalse();
         assertThat(waiting.renew()).isFalse();
+    }
+
+    @Test
+    void requestsShareTheConnectionAttemptsToAnUnreachableLeader() {
+        connect(member);
+        partitioned = true;
+        advanceSeconds(2);
+        sent.clear();
+
+        for (int millis = 0; millis < 1000; millis++) {
+            nanos += TimeUnit.MILLISECONDS.toNanos(1);
+            assertThat(ticket(member)).isCompletedExceptionally();
+        }
+
+        assertThat(sent).hasSize(10);
+    }
+
+    @Test
+    void electionOnEitherSideEndsTheHeartbeatBackoff() {
+        List<Runnable> elections =
+                List.of(() -> member.leaderChanged(LEADER.group(), LEADER.name()), () -> member.setLeadingTerm(4));
+        connect(member);
+        for (Runnable election : elections) {
+            partitioned = true;
+            advanceSeconds(6);
+            partitioned = false;
+            assertThat(ticket(member)).isCompletedExceptionally();
+
+            election.run();
+
+            connect(member);
+        }
     }
 
     @Test
