@@ -241,6 +241,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         fsyncWatermark.setDurationListener(listener);
     }
 
+    @Override
     public boolean failed() {
         return failure.isSet();
     }

@@ -437,6 +437,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     @Override
+    public boolean failed() {
+        return failure.isSet();
+    }
+
+    @Override
     public LogCapacity capacity() {
         return localLog.capacity();
     }

@@ -20,6 +20,9 @@ public interface WriteAheadLog {
     /** Runs the action when there is capacity again, or after a failure; on any thread, possibly at once. */
     void whenCapacity(Runnable callback);
 
+    /** Whether the log has failed, or its leader has stepped down. It then never has capacity again. */
+    boolean failed();
+
     /** The available disk space. Callers must refuse operations that do not fit before {@link #hasCapacity}. */
     LogCapacity capacity();
 

@@ -806,13 +806,9 @@ public final class ShardAccessor {
         }
     }
 
-    /** Calls back, once and on any thread, when the log has space again. */
+    /** Calls back, once and on any thread, when the log has space again, or shortly after it has failed. */
     public void whenLogSpace(Runnable wake) {
-        if (log == null) {
-            wake.run();
-        } else {
-            log.whenCapacity(wake);
-        }
+        spaceGuard.whenCapacity(wake);
     }
 
     /** Binds the following writes to a request of an idempotency session; null unbinds them. */

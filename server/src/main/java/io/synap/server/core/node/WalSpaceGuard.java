@@ -4,6 +4,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.server.core.limit.LimitHitCounter;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,8 @@ final class WalSpaceGuard {
      */
     private static final int APPENDED_BYTES_MAX = 32 * 1024 - RECORD_OVERHEAD_BYTES;
 
+    private static final long FAILED_RETRY_MILLIS = 25;
+
     private final @Nullable WriteAheadLog log;
     /** The bytes appended since the last successful check. */
     private long bytesSinceCheck;
@@ -40,6 +45,29 @@ final class WalSpaceGuard {
         boolean fits = log.hasCapacity(bytes + RECORD_OVERHEAD_BYTES);
         bytesSinceCheck = fits ? 0 : bytesSinceCheck;
         return fits;
+    }
+
+    /**
+     * Calls back when a refused write should be retried. A failed log would call back at once and refuse the write
+     * again, so the callback is delayed: the caller would otherwise busy-wait until the server has stopped.
+     */
+    void whenCapacity(Runnable callback) {
+        if (log == null) {
+            callback.run();
+        } else if (log.failed()) {
+            CompletableFuture.delayedExecutor(FAILED_RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(() -> runUnlessStopped(callback));
+        } else {
+            log.whenCapacity(callback);
+        }
+    }
+
+    private static void runUnlessStopped(Runnable callback) {
+        try {
+            callback.run();
+        } catch (RejectedExecutionException e) {
+            // The caller's event loop has stopped, and has closed its connections.
+        }
     }
 
     void recordAppend(long bytes) {

@@ -185,6 +185,11 @@ final class ReadFenceTest {
         }
 
         @Override
+        public boolean failed() {
+            return false;
+        }
+
+        @Override
         public LogCapacity capacity() {
             return LogCapacity.ENOUGH;
         }

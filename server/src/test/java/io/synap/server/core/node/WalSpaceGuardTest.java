@@ -28,7 +28,9 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,6 +106,30 @@ final class WalSpaceGuardTest {
             assertThat(guard.remembersNoOps(session)).isFalse();
             session.markRetry();
             assertThat(guard.remembersNoOps(session)).isTrue();
+        }
+    }
+
+    @Test
+    void writerDoesNotBusyWaitForSpaceInAFailedLog() throws IOException {
+        try (StorageEngine engine = engine();
+                NodePersistence persistence = open(engine, new DiskFileStore())) {
+            WriteAheadLog failed = (WriteAheadLog) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {WriteAheadLog.class},
+                    (_, method, arguments) ->
+                            method.getName().equals("failed") ? true : method.invoke(persistence.log(), arguments));
+            DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+            ShardAccessor access = new DataNode(
+                            engine, failed, true, budget, Clock.systemUTC(), new SplittableRandom(1))
+                    .newAccessor();
+            CompletableFuture<Long> retryNanos = new CompletableFuture<>();
+            Runnable retry = () -> retryNanos.complete(System.nanoTime());
+            long startNanos = System.nanoTime();
+
+            access.whenLogSpace(retry);
+
+            Eventually.until(retryNanos::isDone);
+            assertThat(Duration.ofNanos(retryNanos.join() - startNanos)).isGreaterThan(Duration.ofMillis(20));
         }
     }
 
