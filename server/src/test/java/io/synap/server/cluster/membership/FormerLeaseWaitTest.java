@@ -46,7 +46,7 @@ class FormerLeaseWaitTest {
     /** The lease has no setting. With a clock that steps back at each reading, it always has that step left. */
     private static void lengthenLease(SynapServer server) throws ReflectiveOperationException {
         Object owner = server;
-        for (String name : List.of("clusterComponents", "raftNode", "earlyElection", "formerLeaderLease")) {
+        for (String name : List.of("clusterComponents", "raftNode", "earlyElection", "lease")) {
             owner = field(owner, name).get(owner);
         }
         AtomicLong now = new AtomicLong(System.nanoTime());

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.ShardGroupHints.PollSchedule;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,7 +34,7 @@ class ShardGroupHintsTest {
 
     /** Returns whether the poller has polled. */
     private boolean round() {
-        nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(ShardGroupPoller.INTERVAL_MILLIS));
+        nanos.addAndGet(ShardGroupPoller.INTERVAL.toNanos());
         if (!poller.tryBegin()) {
             return false;
         }
