@@ -38,10 +38,17 @@ final class RequestBodyReader {
         private final Executor loop;
         private long used;
 
+        /** The heap that this loop's requests have reserved for parsed JSON, in addition to {@link #used}. */
+        private long parsedBytes;
+
         Budget(long max, EventExecutor timers, Executor loop) {
             this.max = max;
             this.timers = timers;
             this.loop = loop;
+            // Requests that still wait when the server stops are never completed, and the process-wide budget outlives
+            // an
+            // in-process restart.
+            var _ = timers.terminationFuture().addListener(_ -> RequestHeapBudget.GLOBAL.release(used + parsedBytes));
         }
 
         private boolean tryReserve(long bytes) {
@@ -235,6 +242,7 @@ final class RequestBodyReader {
             return;
         }
         parsedBytes = bytes;
+        loopBudget.parsedBytes += bytes;
         onComplete.accept(size == content.length ? content : Arrays.copyOf(content, size));
     }
 
@@ -257,6 +265,7 @@ final class RequestBodyReader {
         if (!heapBudget.tryReserveForParsing(bytes - embeddedBytes, reservedBytes)) {
             throw heapBudget.overloadedError();
         }
+        loopBudget.parsedBytes += bytes - embeddedBytes;
         embeddedBytes = bytes;
     }
 
@@ -265,6 +274,7 @@ final class RequestBodyReader {
         released = true;
         content = EMPTY;
         loopBudget.release(reservedBytes);
+        loopBudget.parsedBytes -= parsedBytes + embeddedBytes;
         heapBudget.release(reservedBytes + parsedBytes + embeddedBytes);
         reservedBytes = 0;
         parsedBytes = 0;

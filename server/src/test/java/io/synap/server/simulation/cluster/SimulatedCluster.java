@@ -1,5 +1,6 @@
 package io.synap.server.simulation.cluster;
 
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.ClusterWiring;
@@ -31,6 +32,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private final ServerSettings settings;
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private final List<BiConsumer<SimulatedNode, SynapServer>> startListeners = new ArrayList<>();
+    private final long initialRequestBytes = RequestHeapBudget.GLOBAL.reservedBytes();
     private int groupCount;
 
     /** Creates a cluster without nodes. The given settings replace those that the seed chooses. */
@@ -149,10 +151,14 @@ public final class SimulatedCluster implements AutoCloseable {
                         || leaderData.featureLevel().allows(FeatureLevel.MAX));
     }
 
-    /** Kills all nodes, and waits until they have freed their memory. */
+    /** Kills all nodes, waits until they have freed their memory, and checks that they leave no reservation to the next run. */
     @Override
     public void close() {
         nodes.forEach(node -> node.crash(/* powerCut= */ false));
         nodes.forEach(SimulatedNode::awaitReaped);
+        long leakedBytes = RequestHeapBudget.GLOBAL.reservedBytes() - initialRequestBytes;
+        if (leakedBytes != 0) {
+            throw new AssertionError("closed servers still reserve " + leakedBytes + " bytes of request memory");
+        }
     }
 }
