@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,11 +99,15 @@ public final class PubSubShardGroupBridge {
         }
     }
 
-    /** Blocks on a newly elected leader until the {@link PublishGate} opens. */
-    private void awaitSubscribers() {
+    /** Blocks on a newly elected leader until the {@link PublishGate} opens. A shutdown interrupts the wait. */
+    private void awaitSubscribers() throws InterruptedException {
         CompletableFuture<Void> barrier = pubSub.publishBarrier();
         if (barrier != null) {
-            barrier.join();
+            try {
+                barrier.get();
+            } catch (ExecutionException e) {
+                throw new IllegalStateException("the publish gate has failed", e);
+            }
         }
     }
 
@@ -137,7 +142,7 @@ public final class PubSubShardGroupBridge {
      * Handles a batch from another shard group. Delivers it, unless it is a duplicate or local queue groups need grants
      * first.
      */
-    private synchronized Map<String, BitSet> receive(ForwardedBatch batch) {
+    private synchronized Map<String, BitSet> receive(ForwardedBatch batch) throws InterruptedException {
         awaitSubscribers();
         if (batch.sequence() <= lastBatchBySender.getOrDefault(batch.senderId(), 0L)) {
             return Map.of();
