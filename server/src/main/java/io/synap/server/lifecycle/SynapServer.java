@@ -263,15 +263,7 @@ public final class SynapServer {
                 storage, expirySweeper, rooms.completions(), stopRequested::countDown, liveSettings);
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
-        ReplicationService replicationService = ReplicationWiring.create(
-                config,
-                platform,
-                liveSettings,
-                storage,
-                authenticator,
-                tls.peers(),
-                this::clientPorts,
-                this::requestRestart);
+        ReplicationService replicationService = createReplicationService(authenticator);
         replication = replicationService;
         telemetry.add(new ReplicationMetrics(replicationService));
         RespCommandServices respServices = new RespWiring(
@@ -310,6 +302,18 @@ public final class SynapServer {
             joinCluster(group, replicationService, shardGroupWiring);
         }
         tls.watch();
+    }
+
+    private ReplicationService createReplicationService(AccountAuthenticator authenticator) throws IOException {
+        return ReplicationWiring.create(
+                config,
+                platform,
+                liveSettings,
+                storage,
+                authenticator,
+                tls.peers(),
+                this::clientPorts,
+                this::requestRestart);
     }
 
     /** The RESP server is created even if its port is disabled, because other transports use its handlers. */
