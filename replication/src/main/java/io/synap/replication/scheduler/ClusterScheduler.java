@@ -1,11 +1,14 @@
 package io.synap.replication.scheduler;
 
+import io.synap.protocol.error.SynapException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
@@ -130,7 +133,7 @@ public final class ClusterScheduler implements AutoCloseable {
 
     /**
      * Returns a factory of numbered platform threads for a bounded pool. They are not tasks, so the pool's owner must
-     * report their failures and shut them down.
+     * {@linkplain #reportFailure report} their failures and shut them down.
      */
     public ThreadFactory threadFactory(String name) {
         AtomicLong count = new AtomicLong();
@@ -195,6 +198,25 @@ public final class ClusterScheduler implements AutoCloseable {
         }
     }
 
+    /** Logs and counts a failure of background work that runs on a pool, as if a task had thrown it. */
+    public void reportFailure(String name, Throwable failure) {
+        report(name, failure, isStopping());
+    }
+
+    /**
+     * As {@link #reportFailure}, for a loop that retries. It ignores I/O errors and refused operations, which are normal
+     * during elections, partitions and overload.
+     */
+    public void reportIfUnexpected(String name, Exception failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (!(cause instanceof IOException
+                || cause instanceof UncheckedIOException
+                || cause instanceof SynapException
+                || cause instanceof RejectedExecutionException)) {
+            reportFailure(name, failure);
+        }
+    }
+
     /** Returns the number of task runs that have thrown an exception before their task was stopped. */
     public long failedTasks() {
         return failedTasks.sum();
@@ -245,13 +267,17 @@ public final class ClusterScheduler implements AutoCloseable {
         } catch (InterruptedException e) {
             task.close();
         } catch (Throwable e) {
-            if (task.isStopped()) {
-                // The owner may already have closed the resources that the task uses.
-                LOG.debug("the task {} has failed while stopping", task.thread.getName(), e);
-            } else {
-                failedTasks.increment();
-                LOG.error("the task {} has failed", task.thread.getName(), e);
-            }
+            report(task.thread.getName(), e, task.isStopped());
+        }
+    }
+
+    private void report(String name, Throwable failure, boolean isStopping) {
+        if (isStopping) {
+            // The owner may already have closed the resources that the task uses.
+            LOG.debug("the task {} has failed while stopping", name, failure);
+        } else {
+            failedTasks.increment();
+            LOG.error("the task {} has failed", name, failure);
         }
     }
 }

@@ -63,6 +63,17 @@ public final class Task implements AutoCloseable {
         thread.interrupt();
     }
 
+    /** Waits for another task, and passes an interrupt of the caller on to it. It preserves the interrupt status. */
+    public void joinOrInterrupt() {
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            interrupt();
+            join();
+            Thread.currentThread().interrupt();
+        }
+    }
+
     /** Waits uninterruptibly until the task has ended. Returns at once if the task itself calls it. */
     public void join() {
         if (!Thread.currentThread().equals(thread)) {

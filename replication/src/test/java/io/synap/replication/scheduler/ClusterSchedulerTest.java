@@ -3,6 +3,8 @@ package io.synap.replication.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -12,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
@@ -59,6 +62,27 @@ final class ClusterSchedulerTest {
         assertThat(Stream.of(1, 2, 3, Integer.MAX_VALUE).map(backoff::delay).map(Duration::toMillis))
                 .containsExactly(100L, 200L, 250L, 250L);
         assertThatThrownBy(() -> Backoff.fixed(Duration.ZERO)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void retryLoopCountsOnlyUnexpectedFailuresBeforeShutdown() {
+        scheduler.reportIfUnexpected("loop", new IOException("no leader"));
+        scheduler.reportIfUnexpected("loop", new CompletionException(new SynapException(ErrorCode.NO_LEADER)));
+        assertThat(scheduler.failedTasks()).isZero();
+        scheduler.reportIfUnexpected("loop", new IllegalStateException("a defect"));
+        assertThat(scheduler.failedTasks()).isOne();
+        scheduler.close();
+        scheduler.reportIfUnexpected("loop", new IllegalStateException("the log is closed"));
+        assertThat(scheduler.failedTasks()).isOne();
+    }
+
+    @Test
+    void interruptedCallerAbortsAllTasksThatItJoins() {
+        List<Task> calls = List.of(scheduler.start("first", release::await), scheduler.start("second", release::await));
+        Thread.currentThread().interrupt();
+        calls.forEach(Task::joinOrInterrupt);
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(calls).noneMatch(call -> call.thread.isAlive());
     }
 
     @Test

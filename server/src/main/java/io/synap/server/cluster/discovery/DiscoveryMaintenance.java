@@ -78,6 +78,7 @@ public final class DiscoveryMaintenance {
             registerGroup();
             lastWarning = "";
         } catch (IOException | RuntimeException e) {
+            node.scheduler().reportIfUnexpected("synap-discovery", e);
             LOG.debug("discovery is incomplete", e);
             String reason = String.valueOf(e.getMessage());
             if (!reason.equals(lastWarning) && !node.scheduler().isStopping()) {

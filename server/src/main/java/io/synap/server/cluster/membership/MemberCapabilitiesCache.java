@@ -66,7 +66,7 @@ final class MemberCapabilitiesCache {
                 }
             }));
         }
-        requests.forEach(Task::join);
+        requests.forEach(Task::joinOrInterrupt);
         return responses;
     }
 

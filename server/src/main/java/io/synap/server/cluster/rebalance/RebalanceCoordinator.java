@@ -135,6 +135,7 @@ public final class RebalanceCoordinator {
                     step();
                 }
             } catch (IOException | RuntimeException e) {
+                node.scheduler().reportIfUnexpected("synap-rebalance", e);
                 if (isActiveCoordinator()) {
                     LOG.warn("a rebalance step failed and will be retried: {}", e.toString());
                 }

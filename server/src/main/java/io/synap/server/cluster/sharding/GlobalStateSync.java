@@ -146,7 +146,7 @@ public final class GlobalStateSync {
     }
 
     /** A periodic task with its count of consecutive failures. Confined to the thread of the periodic tasks. */
-    private static final class PeriodicSync {
+    private final class PeriodicSync {
         private final String subject;
         private final int intervalRounds;
         private final Task task;
@@ -166,6 +166,7 @@ public final class GlobalStateSync {
                 task.run();
                 failures = 0;
             } catch (IOException | RuntimeException e) {
+                node.scheduler().reportIfUnexpected("synap-global-state-sync", e);
                 failures++;
                 LOG.debug("the {} cannot be synchronized", subject, e);
                 // Warn at the tenth consecutive failure, and then once in every 300 failures.

@@ -25,6 +25,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Gatherers;
@@ -225,7 +227,13 @@ final class MigrationFileSender {
     /** Runs the task in parallel on all voters that have not failed, and returns the highest result. */
     private int runOnVoters(boolean sendsHeartbeats, VoterTask task) throws IOException, InterruptedException {
         List<ClusterMember> voters = fetchVotersAndCheckFeatureLevel();
-        ExecutorService threads = FanOutPool.open(node.scheduler(), "synap-move-files", voters.size());
+        ExecutorService threads = new ThreadPoolExecutor(
+                voters.size(),
+                voters.size(),
+                0,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                node.scheduler().threadFactory("synap-move-files"));
         try (threads) {
             Map<ClusterMember, Future<Integer>> results = new LinkedHashMap<>();
             voters.stream()

@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.scheduler.Deadline;
+import io.synap.replication.scheduler.Task;
 import io.synap.server.cluster.sharding.MigrationRpcs.MoveShardRequest;
 import io.synap.server.cluster.sharding.MigrationRpcs.ShardRecoveryRequest;
 import io.synap.server.core.rpc.NoBody;
@@ -20,7 +21,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,9 +76,10 @@ public final class ShardGroupAdmin {
         Set<Integer> numbers = new TreeSet<>(topology.others());
         numbers.add(topology.self());
         Map<Integer, ShardGroupStatus> statuses = new ConcurrentHashMap<>();
-        try (ExecutorService executor = FanOutPool.open(scheduler, "synap-group-status", numbers.size())) {
-            numbers.forEach(group -> executor.execute(() -> fetchStatusInto(group, statuses)));
-        }
+        List<Task> requests = numbers.stream()
+                .map(group -> scheduler.start("synap-group-status", () -> fetchStatusInto(group, statuses)))
+                .toList();
+        requests.forEach(Task::joinOrInterrupt);
         statuses.forEach((group, state) -> state.moves()
                 .forEach((shard, ownershipEpoch) -> groupTopology.recordPlacement(group, shard, ownershipEpoch)));
         return numbers.stream()

@@ -84,6 +84,7 @@ final class ShardGroupPoller {
                 } catch (GroupCopyGuard.UndecidedException e) {
                     LOG.debug("group {} is polled later", peerGroup, e);
                 } catch (IOException | RuntimeException e) {
+                    node.scheduler().reportIfUnexpected("synap-shard-group-poll", e);
                     // Forget the group's leader, so that no client is forwarded to it.
                     groupTopology.setLeader(peerGroup, null);
                     hints.onPoll(peerGroup, ShardGroupHints.NO_REVISION);

@@ -455,6 +455,8 @@ public final class ShardGroupRpcClient implements ScatterGather {
                     task.run();
                 } catch (InterruptedException e) {
                     LOG.debug("work for other groups ends, because the server stops", e);
+                } catch (RuntimeException | Error e) {
+                    node.scheduler().reportFailure(Thread.currentThread().getName(), e);
                 }
             });
             return true;

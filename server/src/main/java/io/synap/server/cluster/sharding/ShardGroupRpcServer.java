@@ -267,7 +267,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
 
     private void runMaintenance() {
         try {
-            while (true) {
+            while (!executor.isShutdown()) {
                 List<Integer> others = node.groups().otherGroups();
                 pollers.values().removeIf(Future::isDone);
                 for (int group : others) {
@@ -282,16 +282,26 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                                             rpcClient.hints(),
                                             group)::run));
                 }
-                if (node.role() == ReplicationRole.PRIMARY) {
-                    resumeAndCleanUpMigrations();
-                }
-                updateRestoreFenceAndCopyGuard();
-                fileReceiver.removeAbandoned();
+                maintainShards();
                 long waitMillis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL.toMillis();
                 var _ = topologyChanged.tryAcquire(waitMillis, TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException | RejectedExecutionException e) {
             LOG.debug("stopped polling the other shard groups", e);
+        }
+    }
+
+    /** Runs one round of maintenance. A failure must not end the loop, which alone resumes interrupted cutovers. */
+    private void maintainShards() throws InterruptedException {
+        try {
+            if (node.role() == ReplicationRole.PRIMARY) {
+                resumeAndCleanUpMigrations();
+            }
+            updateRestoreFenceAndCopyGuard();
+            fileReceiver.removeAbandoned();
+        } catch (RuntimeException e) {
+            LOG.debug("the shard maintenance has failed; will retry", e);
+            node.scheduler().reportIfUnexpected("synap-shard-maintenance", e);
         }
     }
 

@@ -137,6 +137,7 @@ final class ShardMigrationScheduler {
             lastLoggedFailure = "";
             return true;
         } catch (IOException | RuntimeException e) {
+            node.scheduler().reportIfUnexpected("synap-shard-migration", e);
             if (!lastLoggedFailure.equals(e.toString())) {
                 lastLoggedFailure = e.toString();
                 LOG.warn("shard {} has not moved to group {}: {}", shard, targetGroup, e.getMessage());

@@ -168,6 +168,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
                     schedule.complete();
                     wasInSync = true;
                 } catch (IOException | RuntimeException e) {
+                    node.scheduler().reportIfUnexpected("synap-account-sync", e);
                     if (wasInSync) {
                         LOG.warn("account sync to this shard group failed: {}", e.getMessage());
                     }

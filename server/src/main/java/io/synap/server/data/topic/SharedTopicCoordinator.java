@@ -206,6 +206,7 @@ public final class SharedTopicCoordinator {
             lastLoggedFailure = "";
             return true;
         } catch (IOException | RuntimeException e) {
+            rpcClient.node().scheduler().reportIfUnexpected("synap-shared-topic-repair", e);
             needsRepair.set(true);
             if (store.isUsed() && !lastLoggedFailure.equals(e.toString())) {
                 lastLoggedFailure = e.toString();
