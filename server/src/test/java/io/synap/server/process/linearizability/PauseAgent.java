@@ -36,11 +36,11 @@ public final class PauseAgent {
         hooks.add(new Hook(SERVICE, "startLeaderElection", receive));
         hooks.add(new Hook(SERVICE + "$ServerRequestStreamObserver", "onNext", receive));
         hooks.add(new Hook(
-                "io/synap/replication/raft/LeaderStallWatchdog", "watch", code -> call(code.aload(0), "leads")));
+                "io/synap/replication/raft/LeaderStallWatchdog", "watch", code -> call(code.aload(1), "leads")));
         if (!pauses.hasTermGuard()) {
             hooks.add(new Hook(
                     "io/synap/replication/raft/RaftTermGuard",
-                    "around",
+                    "wrap",
                     code -> code.aload(1).areturn()));
         }
         return hooks;
