@@ -71,8 +71,8 @@ final class SimulatedEventLoop extends SingleThreadIoEventLoop {
         /** Computation takes no virtual time, so a loop that is always busy must park to let the clock advance. */
         private static final int FREE_ITERATIONS = 4;
 
-        /** A loop that is busy for this many iterations, which take about a second, fails the simulation. */
-        private static final int BUSY_ITERATIONS_MAX = 10_000;
+        /** A loop that is busy for this many iterations, which take about 100 ms, fails the simulation. */
+        private static final int BUSY_ITERATIONS_MAX = 1_000;
 
         private static final long BUSY_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
