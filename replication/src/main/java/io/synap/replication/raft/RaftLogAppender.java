@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -10,6 +11,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.SizeInBytes;
@@ -30,6 +32,8 @@ final class RaftLogAppender extends GrpcLogAppender {
 
     private static final long APPEND_BYTES_MAX =
             SizeInBytes.valueOf(RatisProperties.READ_BYTES_MAX).getSize();
+    private static final long SEGMENT_BYTES_MAX =
+            SizeInBytes.valueOf(RatisProperties.SEGMENT_BYTES_MAX).getSize();
 
     private final BooleanSupplier hasUnproposedRecords;
     private final AwaitForSignal signal = new LatchedSignal();
@@ -63,27 +67,38 @@ final class RaftLogAppender extends GrpcLogAppender {
         try {
             return super.newAppendEntriesRequest(callId, heartbeat);
         } catch (RaftLogIOException e) {
-            reportUnreadableEntry();
+            reportUnreadableEntry(e);
             throw e;
         }
     }
 
-    /** Reads the entries of the failed append again, because the exception does not name the index. */
-    private void reportUnreadableEntry() {
-        long index = getFollower().getNextIndex();
+    private void reportUnreadableEntry(RaftLogIOException cause) {
+        OptionalLong index = findUnreadableEntry(getRaftLog(), getFollower().getNextIndex());
+        // Ratis stops an appender with an interrupt, which fails a read too.
+        if (index.isPresent()
+                && isRunning()
+                && getServer().getStateMachine() instanceof RaftStateMachine stateMachine) {
+            stateMachine.schedulePurgeOfUnreadableSegment(index.getAsLong(), cause);
+        }
+    }
+
+    /**
+     * Reads the entries of a failed append again, because the exception does not name the index. The damage can be up to
+     * one segment further on: Ratis fails the read that loads a damaged segment, but caches the entries before the damage.
+     */
+    static OptionalLong findUnreadableEntry(RaftLog log, long firstIndex) {
+        long index = firstIndex;
         try {
-            for (long bytes = 0; bytes <= APPEND_BYTES_MAX; index++) {
-                LogEntryProto entry = getRaftLog().get(index);
+            for (long bytes = 0; bytes <= APPEND_BYTES_MAX + SEGMENT_BYTES_MAX; index++) {
+                LogEntryProto entry = log.get(index);
                 if (entry == null) {
-                    return;
+                    break;
                 }
                 bytes += entry.getSerializedSize();
             }
+            return OptionalLong.empty();
         } catch (RaftLogIOException e) {
-            // Ratis stops an appender with an interrupt, which fails a read too.
-            if (isRunning() && getServer().getStateMachine() instanceof RaftStateMachine stateMachine) {
-                stateMachine.schedulePurgeOfUnreadableSegment(index, e);
-            }
+            return OptionalLong.of(index);
         }
     }
 

@@ -15,6 +15,8 @@ final class RatisProperties {
      */
     static final String READ_BYTES_MAX = "3MB";
 
+    static final String SEGMENT_BYTES_MAX = "8MB";
+
     private static final int OUTSTANDING_APPENDS_MAX = 4;
     private static final String REMOVED = "consensus-removed";
 
@@ -45,7 +47,7 @@ final class RatisProperties {
         // By default Ratis shuts down permanently after a pause of one minute, as on a suspended machine.
         properties.set(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, "3650d");
         // Keep these buffers small: a member that catches up fills all of them, and has a heap of 256 MB.
-        properties.set(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, "8MB");
+        properties.set(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, SEGMENT_BYTES_MAX);
         properties.set(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, "4MB");
         properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_NUM_MAX_KEY, "2");
         properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_SIZE_MAX_KEY, "8MB");

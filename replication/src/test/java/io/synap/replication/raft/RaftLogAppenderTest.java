@@ -2,8 +2,11 @@ package io.synap.replication.raft;
 
 import static io.synap.replication.AwaitConditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +21,10 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.IOUtils;
 import org.junit.jupiter.api.AfterEach;
@@ -26,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs three Ratis servers without periodic heartbeats, which would mask a lost signal or an unsent commit index. */
+/** Runs Ratis servers without periodic heartbeats, which would mask a lost signal or an unsent commit index. */
 @Tag("ci")
 final class RaftLogAppenderTest {
     private final RaftGroupId id = RaftGroupId.randomId();
@@ -59,6 +65,39 @@ final class RaftLogAppenderTest {
             awaitTrue(() ->
                     Math.min(first.getLastCommittedIndex(), second.getLastCommittedIndex()) == reply.getLogIndex());
         }
+    }
+
+    @Test
+    void damageAtTheEndOfASegmentIsFoundAfterAFailedReadOfItsFirstEntry(@TempDir Path folder) throws Exception {
+        ScriptedFollower member = new ScriptedFollower(folder);
+        try {
+            // The eighth entry starts the second segment.
+            for (int i = 0; i < 8; i++) {
+                TermIndex previous = i == 0 ? null : TermIndex.valueOf(1, i - 1);
+                member.ratis.appendEntries(member.append(ScriptedFollower.LEADER, 1, previous, new byte[1 << 20]));
+            }
+            Path segment = RaftNode.raftStorageDirectory(folder, member.id).resolve("current/log_0-6");
+            byte[] content = Files.readAllBytes(segment);
+            content[content.length - 1] ^= 1;
+            Files.write(segment, content);
+            RaftLog log = member.log();
+            evictFirstSegment(log);
+
+            assertThatThrownBy(() -> log.get(0)).isInstanceOf(RaftLogIOException.class);
+            assertThat(RaftLogAppender.findUnreadableEntry(log, 0).orElse(-1)).isBetween(0L, 6L);
+            assertThat(RaftLogAppender.findUnreadableEntry(log, 7)).isEmpty();
+        } finally {
+            member.stop();
+        }
+    }
+
+    /** Ratis evicts segments on a thread of its own, and has no public method for it. */
+    private static void evictFirstSegment(RaftLog log) throws ReflectiveOperationException {
+        Method getCache = SegmentedRaftLog.class.getDeclaredMethod("getRaftLogCache");
+        Method getSegment = getCache.getReturnType().getDeclaredMethod("getSegment", long.class);
+        Method evict = getSegment.getReturnType().getDeclaredMethod("evictCache");
+        List.of(getCache, getSegment, evict).forEach(method -> method.setAccessible(true));
+        evict.invoke(getSegment.invoke(getCache.invoke(log), 0L));
     }
 
     private RaftServer.Division start(Path folder, List<ClusterMember> members, int index, String firstElectionUnit)
