@@ -366,7 +366,8 @@ public final class ClusterProcesses implements AutoCloseable {
         return leader[0];
     }
 
-    private String logs() {
+    /** The logs of the first three members, for a failure message. */
+    public String logs() {
         return IntStream.range(0, COUNT)
                 .mapToObj(i -> "\nn" + i + ", " + get(i).process() + ":\n" + get(i).log())
                 .collect(Collectors.joining());

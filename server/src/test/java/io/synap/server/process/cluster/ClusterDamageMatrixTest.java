@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +89,7 @@ final class ClusterDamageMatrixTest {
 
     private static final int DAMAGED = 0;
     private static final int RAFT_SEGMENT_MEGABYTES = 8;
+    private static final int RUNNING_LEADER_ATTEMPTS = 3;
 
     /** A cell mostly waits for timeouts, so several clusters share the cells. */
     private static final int CLUSTERS = Integer.getInteger("synap.clusters", 2);
@@ -234,19 +236,52 @@ final class ClusterDamageMatrixTest {
             members.startMissing();
         }
 
+        /**
+         * The follower needs no full sync if the intact member is elected, or if Ratis still caches the damaged segment.
+         * Such an attempt tests nothing, so it is repeated.
+         */
         private void damageRunningLeader(FileDamage damage) throws IOException {
-            members.get(DAMAGED).kill();
-            int leader = members.write("large", "");
-            List<Path> earlier = files(leader, ".*");
-            write();
-            room.append(this::toLeader, 1);
-            fillRaftSegments(5);
-            // Ratis caches the segment that the follower needs first, and the last ones.
-            damage.applyTo(filesSince(earlier, leader, CLOSED_SEGMENT).get(1));
-            damage.applyTo(filesSince(earlier, leader, SNAPSHOT_FILE).getLast());
-            damage.applyTo(filesSince(earlier, leader, HISTORY_FILE).getLast());
-            members.start(DAMAGED);
-            members.awaitLog(DAMAGED, "restarts as a voter");
+            for (int attempt = 0; attempt < RUNNING_LEADER_ATTEMPTS; attempt++) {
+                members.get(DAMAGED).kill();
+                members.write("large", "");
+                List<Path> earlier = files(1, ".*");
+                earlier.addAll(files(2, ".*"));
+                write();
+                room.append(this::toLeader, 1);
+                fillRaftSegments(5);
+                int leader = members.awaitLeader();
+                // Ratis caches the segment that the follower needs first, and the last ones.
+                Path segment = filesSince(earlier, leader, CLOSED_SEGMENT).get(1);
+                damage.applyTo(segment);
+                damage.applyTo(filesSince(earlier, leader, SNAPSHOT_FILE).getLast());
+                damage.applyTo(filesSince(earlier, leader, HISTORY_FILE).getLast());
+                members.start(DAMAGED);
+                if (catchesUpByFullSync(lastIndex(segment))) {
+                    return;
+                }
+                // A restart detects the damage, so that the next attempt does not leave two members damaged.
+                members.awaitVoters();
+                members.get(leader).kill();
+                members.awaitVoters();
+            }
+            throw new AssertionError("the damage has never caused a full sync" + members.logs());
+        }
+
+        /** Waits until the follower has finished a full sync, or has received the Raft log beyond the index. */
+        private boolean catchesUpByFullSync(long index) {
+            BooleanSupplier hasSynced = () -> members.get(DAMAGED).log().contains("restarts as a voter");
+            try {
+                Eventually.untilAskingRarely(() -> hasSynced.getAsBoolean()
+                        || files(DAMAGED, CLOSED_SEGMENT).stream().anyMatch(each -> lastIndex(each) > index));
+            } catch (AssertionError e) {
+                throw new AssertionError("the follower does not get past entry " + index + members.logs(), e);
+            }
+            return hasSynced.getAsBoolean();
+        }
+
+        private static long lastIndex(Path closedSegment) {
+            String name = closedSegment.toString();
+            return Long.parseLong(name.substring(name.lastIndexOf('-') + 1));
         }
 
         /** Ends with a snapshot, so that later full syncs stay small. */
