@@ -306,8 +306,7 @@ final class ClusterJoiner implements AutoCloseable {
         }
         LOG.warn("{} has not answered the leader for too long, so this server replaces it", vacancy.replaced());
         monitor.announceReplacement(vacancy.replaced(), status.leader());
-        // With this marker, the next poll finds the vacancy that the removal leaves, also after a restart.
-        membership.markReplacing(status.voters().size());
+        // The next poll finds the vacancy that the removal leaves, also after a restart.
         groupClient.changeMembers(vacancy.remaining(), status);
         // Announce again. If the replaced member acknowledged an entry meanwhile, that has invalidated the first
         // announcement.

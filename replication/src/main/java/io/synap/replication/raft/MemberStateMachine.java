@@ -80,7 +80,7 @@ final class MemberStateMachine {
     private static final String JOINING = "JOINING";
     /** Marker file that exists while a voter that has lost its data rejoins. */
     private static final String RETURNING = "RETURNING";
-    /** Marker file of a spare that removes a lost voter, with the number of voters before the removal. */
+    /** Marker file of a spare that has found a lost voter, with the number of voters before its removal. */
     private static final String REPLACING = "REPLACING";
 
     private static final String REPLACING_HEADER = "synap-replacing 1\n";
@@ -167,8 +167,8 @@ final class MemberStateMachine {
         return files.exists(directory.resolve(RETURNING));
     }
 
-    /** Records that this server is about to remove one of this many voters, in order to replace it. */
-    void markReplacing(int voterCount) throws IOException {
+    /** Records that one of this many voters is due for replacement. */
+    static void markReplacing(FileStore files, Path directory, int voterCount) throws IOException {
         ChecksummedTextFile.write(files, directory, REPLACING, REPLACING_HEADER + voterCount + "\n");
     }
 

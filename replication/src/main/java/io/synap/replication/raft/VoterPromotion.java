@@ -39,7 +39,7 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
     private static final int REPLACE_SECONDS_MIN = 5;
 
     /**
-     * Returns the vacancy that this server can fill, if any.
+     * Returns the vacancy that this server can fill, if any. A replacement is recorded in the data directory.
      *
      * @param status a cluster status that does not list this server
      * @throws IOException if the leader does not respond
@@ -66,7 +66,7 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
         // Enlarge the group to finish a replacement, for a voter that rejoins after losing its data, or for a server
         // that is not configured as a spare. If a spare has replaced the latter, it is added only to make the number of
         // voters odd.
-        if (voters.size() < VOTERS_MAX
+        if (voters.size() < Math.max(VOTERS_MAX, voterCountToRestore)
                 && (voters.size() == 1 || 2 * reachable > voters.size() + 1)
                 && (voters.size() < voterCountToRestore
                         || MemberStateMachine.isReturning(files, directory)
@@ -78,10 +78,16 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
             return Optional.empty();
         }
         long millis = TimeUnit.SECONDS.toMillis(Math.max(replaceSeconds, REPLACE_SECONDS_MIN));
-        return status.members().stream()
+        Optional<Vacancy> vacancy = status.members().stream()
                 .filter(progress -> !progress.reachable() && progress.silentMillis() >= millis)
                 .max(Comparator.comparingLong(ClusterStatus.MemberProgress::silentMillis))
                 .map(progress -> progress.member().name())
                 .map(lost -> new Vacancy(status.votersExcept(lost), lost));
+        if (vacancy.isPresent() && voters.size() > voterCountToRestore) {
+            // Every spare records the count, so that it can finish the replacement if another spare removes the voter
+            // and then fails. The count never decreases, because replacements can overlap.
+            MemberStateMachine.markReplacing(files, directory, voters.size());
+        }
+        return vacancy;
     }
 }

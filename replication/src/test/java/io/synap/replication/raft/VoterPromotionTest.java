@@ -86,14 +86,33 @@ final class VoterPromotionTest {
     }
 
     @Test
-    void spareThatHasRemovedALostVoterFillsTheVacancyUnlessAnotherServerHas() throws IOException {
+    void spareThatHasSeenALostVoterFillsTheVacancyUnlessAnotherServerHas() throws IOException {
         VoterPromotion promotion = promotion(true, TEN_MINUTES);
-        new MemberStateMachine(promotion.files(), folder, false, null).markReplacing(3);
 
         assertThat(lost(promotion, voters(0, 0, 600))).contains("n2");
         assertThat(lost(promotion, voters(0, 0))).contains("");
         assertThat(lost(promotion, voters(0, 0, 0))).isEmpty();
         assertThat(lost(promotion, voters(0, 0))).as("after a later removal").isEmpty();
+    }
+
+    @Test
+    void overlappingReplacementsRestoreTheOriginalVoterCount() throws IOException {
+        VoterPromotion second = promotion(true, TEN_MINUTES);
+        assertThat(lost(second, voters(0, 0, 0, 600, 700))).contains("n4");
+
+        assertThat(lost(second, voters(0, 0, 0, 600)))
+                .as("after the first spare's removal")
+                .contains("");
+        assertThat(lost(second, voters(0, 0, 600))).as("after a further loss").contains("n2");
+        assertThat(lost(second, voters(0, 0, 0, 0))).contains("");
+    }
+
+    @Test
+    void replacementRestoresMoreThanFiveVoters() throws IOException {
+        VoterPromotion promotion = promotion(true, TEN_MINUTES);
+
+        assertThat(lost(promotion, voters(0, 0, 0, 0, 0, 0, 600))).contains("n6");
+        assertThat(lost(promotion, voters(0, 0, 0, 0, 0, 0))).contains("");
     }
 
     @Test
