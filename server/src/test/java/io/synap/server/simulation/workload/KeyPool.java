@@ -69,6 +69,11 @@ final class KeyPool {
         return history;
     }
 
+    /** Makes {@link #get} return another key for this index. */
+    void retire(int index) {
+        active.remove(index);
+    }
+
     void read(ClusterClient client, KeyHistory history) throws InterruptedException {
         var _ = execute(client, history, List.of(read.apply(context.pick(history.keys))));
     }

@@ -151,7 +151,8 @@ final class WorkloadContext {
         if (simulator.now() < burstEnd) {
             TimeUnit.NANOSECONDS.sleep(nanos);
         } else if (nextBurst.await(nanos * QUIET_SLOWDOWN, TimeUnit.NANOSECONDS)) {
-            TimeUnit.NANOSECONDS.sleep(random.nextLong(1 + nanos / 2));
+            // The client acts within the burst, however short that is.
+            TimeUnit.NANOSECONDS.sleep(random.nextLong(1 + Math.clamp(burstEnd - simulator.now(), 0, nanos)));
         }
     }
 

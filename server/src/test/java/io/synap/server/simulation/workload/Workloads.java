@@ -31,6 +31,7 @@ public final class Workloads {
         }
         include(75, () -> new StaleReadWorkload(context));
         include(85, () -> new AbandonedWaitWorkload(context));
+        include(60, () -> new AbandonedWriteWorkload(context));
         include(65, () -> new LateRequestWorkload(context));
         include(45, () -> new QueueWorkload(context));
         include(60, () -> new EventWorkload(context, EventWorkload.Source.ROOM));
