@@ -18,6 +18,7 @@ final class Fault implements Closeable {
     private final SimulatedNode focus;
     private final Duration duration;
     private final Deque<Closeable> healActions = new ArrayDeque<>();
+    private boolean healsAtTransition;
 
     /** @param focus the node that the fault prefers, which is a leader or has just changed its state */
     Fault(Deployment deployment, RandomChoices random, String name, SimulatedNode focus, Duration duration) {
@@ -26,6 +27,7 @@ final class Fault implements Closeable {
         this.name = name;
         this.focus = focus;
         this.duration = duration;
+        this.healsAtTransition = random.chance(0.3);
     }
 
     Deployment deployment() {
@@ -73,6 +75,11 @@ final class Fault implements Closeable {
         healActions.push(action);
     }
 
+    /** Makes the next server start, role change or migration step end {@link #hold}. */
+    void healAtTransition() {
+        healsAtTransition = true;
+    }
+
     void trace(String description) {
         deployment.simulator().trace("fault", name + ": " + description);
     }
@@ -81,7 +88,7 @@ final class Fault implements Closeable {
     void hold(String description) throws InterruptedException {
         trace(description);
         deployment.workloads().burst(BURST);
-        if (random.chance(0.3)) {
+        if (healsAtTransition) {
             // Delayed messages and resumed threads then meet a state that lasts only milliseconds.
             deployment.sleepUntilTransition(duration);
             deployment.sleep(random.millis(0.05, 30));

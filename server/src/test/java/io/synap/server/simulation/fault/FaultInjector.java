@@ -105,10 +105,18 @@ public final class FaultInjector {
             long[] lastStep = {shard.lastMigrationSequence()};
             data.onRoleOrPlacementChange(index, () -> {
                 if (node.isLeader() && shard.lastMigrationSequence() != lastStep[0]) {
-                    trigger(node);
+                    onMigrationStep(node);
                 }
                 lastStep[0] = shard.lastMigrationSequence();
             });
+        }
+    }
+
+    /** A late RPC causes no election, so it does not count against the limit of triggered faults. */
+    private void onMigrationStep(SimulatedNode leader) {
+        trigger(leader);
+        if (random.chance(profile.lateRpcChance())) {
+            simulator.schedule(random.millis(0.2, 15).toNanos(), () -> inject(FaultKind.LATE_RPC, leader));
         }
     }
 
@@ -122,10 +130,13 @@ public final class FaultInjector {
     }
 
     private void inject(SimulatedNode focus) {
+        inject(random.oneOf(profile.kinds()), focus);
+    }
+
+    private void inject(FaultKind kind, SimulatedNode focus) {
         if (!deployment.isFaultPhase() || activeFaults.size() == CONCURRENT_FAULTS_MAX) {
             return;
         }
-        FaultKind kind = random.oneOf(profile.kinds());
         count++;
         String name = "#" + count + " " + kind;
         CountDownLatch healed = new CountDownLatch(1);

@@ -12,6 +12,7 @@ import java.util.List;
  * @param kinds the enabled kinds, each repeated by its weight
  * @param overlapChance the probability that a further fault joins an episode
  * @param triggerChance the probability that a server start, a role change or a migration step triggers a fault
+ * @param lateRpcChance the probability that a migration step triggers {@link FaultKind#LATE_RPC}
  * @param longChance the probability that a fault outlasts the timeouts of ten seconds
  * @param calmMillisMax the longest time between two episodes
  * @param clockDrift how far the rate of a server's clock can be from 1
@@ -20,6 +21,7 @@ record FaultProfile(
         List<FaultKind> kinds,
         double overlapChance,
         double triggerChance,
+        double lateRpcChance,
         double longChance,
         int calmMillisMax,
         double clockDrift) {
@@ -40,6 +42,7 @@ record FaultProfile(
                 List.copyOf(kinds),
                 random.oneOf(List.of(0.1, 0.35, 0.6)),
                 random.oneOf(List.of(0.03, 0.15, 0.4)),
+                random.oneOf(List.of(0.0, 0.05, 0.25)),
                 random.oneOf(List.of(0.0, 0.05, 0.15, 0.35)),
                 random.oneOf(List.of(1_500, 4_000, 8_000)),
                 random.oneOf(List.of(0.0, 0.0001, 0.002, CLOCK_DRIFT_MAX)));
@@ -55,11 +58,12 @@ record FaultProfile(
 
     @Override
     public String toString() {
-        return "%s, overlapping %s, triggered %s, long %s, calm for up to %d ms, clock drift %s"
+        return "%s, overlapping %s, triggered %s, late RPCs %s, long %s, calm for up to %d ms, clock drift %s"
                 .formatted(
                         kinds.stream().distinct().toList(),
                         overlapChance,
                         triggerChance,
+                        lateRpcChance,
                         longChance,
                         calmMillisMax,
                         clockDrift);

@@ -70,6 +70,8 @@ final class NetworkFaults {
 
     /** Isolates a peer of the focus node until its member session has expired, while the leader usually stays. */
     void loseMember() throws InterruptedException {
+        // The requests in flight then reach the leader that has ended their session, before another fault replaces it.
+        fault.onHeal(network::retransmitNow);
         isolateFor(fault.drawPeer(), Duration.ofSeconds(15));
     }
 
@@ -156,6 +158,9 @@ final class NetworkFaults {
                 .filter(node -> node.group() != focus.group() && node.isLeader())
                 .findFirst()
                 .orElseGet(fault::drawPeer);
+        if (random.chance(0.6)) {
+            fault.healAtTransition();
+        }
         boolean reversed = random.chance(0.35);
         resetSenders(List.of((reversed ? focus : peer).host()), (reversed ? peer : focus).host(), Traffic.RAFT);
     }
