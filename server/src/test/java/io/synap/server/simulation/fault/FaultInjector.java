@@ -1,6 +1,7 @@
 package io.synap.server.simulation.fault;
 
 import io.synap.engine.Shard;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.lifecycle.ServerInternals;
 import io.synap.server.simulation.cluster.SimulatedNode;
@@ -40,6 +41,7 @@ public final class FaultInjector {
     private final List<CountDownLatch> activeFaults = new ArrayList<>();
     private int remainingTriggers;
     private int count;
+    private boolean started;
 
     /** The injector must be created before the servers start. */
     public FaultInjector(Deployment deployment) {
@@ -53,6 +55,7 @@ public final class FaultInjector {
     /** Injects faults for the given time, and returns when all have healed. */
     public void injectFor(Duration faultTime) throws InterruptedException {
         simulator.trace("fault", profile.toString());
+        started = true;
         simulator.schedule(faultTime.toNanos(), deployment::endFaultPhase);
         List<SimulatedHost> hosts = Deployment.hosts(deployment.cluster().nodes());
         hosts.forEach(host -> host.setClockRate(1 + profile.clockDrift() * random.oneOf(List.of(-1, 0, 1))));
@@ -105,7 +108,7 @@ public final class FaultInjector {
             long[] lastStep = {shard.lastMigrationSequence()};
             data.onRoleOrPlacementChange(index, () -> {
                 if (node.isLeader() && shard.lastMigrationSequence() != lastStep[0]) {
-                    onMigrationStep(node);
+                    onMigrationStep(node, shard.placement());
                 }
                 lastStep[0] = shard.lastMigrationSequence();
             });
@@ -113,10 +116,10 @@ public final class FaultInjector {
     }
 
     /** A late RPC causes no election, so it does not count against the limit of triggered faults. */
-    private void onMigrationStep(SimulatedNode leader) {
+    private void onMigrationStep(SimulatedNode leader, ShardPlacement placement) {
         trigger(leader);
-        if (random.chance(profile.lateRpcChance())) {
-            simulator.schedule(random.millis(0.2, 15).toNanos(), () -> inject(FaultKind.LATE_RPC, leader));
+        if (placement.state() != ShardPlacement.State.AWAY && random.chance(profile.lateRpcChance())) {
+            simulator.schedule(random.millis(0.1, 8).toNanos(), () -> inject(FaultKind.LATE_RPC, leader));
         }
     }
 
@@ -134,7 +137,7 @@ public final class FaultInjector {
     }
 
     private void inject(FaultKind kind, SimulatedNode focus) {
-        if (!deployment.isFaultPhase() || activeFaults.size() == CONCURRENT_FAULTS_MAX) {
+        if (!started || !deployment.isFaultPhase() || activeFaults.size() == CONCURRENT_FAULTS_MAX) {
             return;
         }
         count++;

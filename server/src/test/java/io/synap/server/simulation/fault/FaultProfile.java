@@ -42,7 +42,7 @@ record FaultProfile(
                 List.copyOf(kinds),
                 random.oneOf(List.of(0.1, 0.35, 0.6)),
                 random.oneOf(List.of(0.03, 0.15, 0.4)),
-                random.oneOf(List.of(0.0, 0.05, 0.25)),
+                random.oneOf(List.of(0.0, 0.1, 0.35)),
                 random.oneOf(List.of(0.0, 0.05, 0.15, 0.35)),
                 random.oneOf(List.of(1_500, 4_000, 8_000)),
                 random.oneOf(List.of(0.0, 0.0001, 0.002, CLOCK_DRIFT_MAX)));

@@ -89,10 +89,6 @@ public final class MembershipOperator implements Task {
 
     /** Removes a running voter. A request with an unknown outcome is repeated until the node is no voter. */
     private void remove(SimulatedNode node) throws InterruptedException {
-        // The founders have only each other in cluster.nodes, and each needs a running peer there.
-        if (founders.contains(node) && !deployment.members().containsAll(founders)) {
-            return;
-        }
         node.tolerateFailures(failure -> String.valueOf(failure.getMessage()).contains("was removed from the cluster"));
         int attemptsAfterFaults = 0;
         while (!tryRemove(node)) {
@@ -116,7 +112,11 @@ public final class MembershipOperator implements Task {
 
     private boolean canLose(SimulatedNode node) {
         List<String> voters = fetchVotersIfHealthy();
-        return voters.size() >= VOTERS_MIN && voters.contains(node.name());
+        // The founders have only each other in cluster.nodes. Without a voter among them, they bootstrap another
+        // cluster.
+        boolean keepsPeers = !founders.contains(node)
+                || founders.stream().map(SimulatedNode::name).allMatch(voters::contains);
+        return keepsPeers && voters.size() >= VOTERS_MIN && voters.contains(node.name());
     }
 
     /** Returns the voters if there is a leader and all of them are up to date, and otherwise an empty list. */
