@@ -29,8 +29,9 @@ public final class SimulationJvm {
             "-XX:-OmitStackTraceInFastThrow",
             // The server derives limits from these, so they must not depend on the machine.
             "-XX:ActiveProcessorCount=2",
-            "-Xms1g",
-            "-Xmx1g",
+            "-Xms2g",
+            "-Xmx2g",
+            "-Xmn1g",
             "-XX:+UseSerialGC",
             "-XX:MetaspaceSize=256m",
             "-XX:ReservedCodeCacheSize=240m",
