@@ -179,12 +179,30 @@ public final class LeaderRouter {
         // Abort the requests whose session has ended. The leader has closed their connections, but during a partition
         // this node would not notice.
         abortMatching(request -> !request.ticket.renew());
+        endGraceOfLostTickets();
         Server leader = leaderTracker.otherLeader();
         if (leader != null) {
             leaderTracker.sessionClient().keepOpen(leader);
         }
         leaderTracker.sessionClient().tick();
         leaderTracker.sessionTable().expire();
+    }
+
+    /** A former leader that is switched off or cut off cannot respond, so its requests do not wait for it any longer. */
+    private void endGraceOfLostTickets() {
+        graceMillis.entrySet().stream()
+                .filter(grace -> grace.getValue() == 0)
+                .map(Map.Entry::getKey)
+                .filter(action ->
+                        Objects.requireNonNull(inFlight.get(action)).ticket.isLost())
+                .toList()
+                .forEach(this::abort);
+    }
+
+    private void abort(Runnable abortAction) {
+        if (removeInFlight(abortAction)) {
+            abortAction.run();
+        }
     }
 
     private void abortMatching(Predicate<InFlight> shouldAbort) {
@@ -199,18 +217,13 @@ public final class LeaderRouter {
     private void abortNowOrAfterGrace(Runnable abortAction) {
         InFlight request = inFlight.get(abortAction);
         Long grace = graceMillis.get(abortAction);
-        Runnable abort = () -> {
-            if (removeInFlight(abortAction)) {
-                abortAction.run();
-            }
-        };
         if (request == null
                 || grace == null
                 || !Objects.requireNonNull(node.leaderTracker()).hasResigned(request.leader.name())) {
-            abort.run();
+            abort(abortAction);
         } else if (grace > 0) {
             graceMillis.put(abortAction, 0L);
-            vertx.setTimer(grace, timer -> abort.run());
+            vertx.setTimer(grace, timer -> abort(abortAction));
         }
     }
 

@@ -70,6 +70,11 @@ public final class MemberSessionClient {
             session.recentlyUsed = true;
             return session.epoch == epoch;
         }
+
+        /** Returns whether the leader has ended this ticket's epoch, or has been silent for the session timeout. */
+        public boolean isLost() {
+            return session != null && (session.epoch != epoch || session.isLeaderSilent());
+        }
     }
 
     /**
@@ -263,6 +268,12 @@ public final class MemberSessionClient {
 
         void resetBackoff() {
             failingSinceNanos = nanoClock.getAsLong();
+        }
+
+        boolean isLeaderSilent() {
+            synchronized (MemberSessionClient.this) {
+                return lastHeartbeatFailed && nanoClock.getAsLong() - confirmedNanos > MemberSessionTable.TIMEOUT_NANOS;
+            }
         }
 
         private boolean hasUnconfirmedChanges() {

@@ -20,11 +20,8 @@ import java.util.random.RandomGenerator;
 
 /** The threads, pacing, names and liveness bound that all workloads of a run share. Confined to simulated threads. */
 final class WorkloadContext {
-    /**
-     * Without faults, every request must be answered within this time. The longest wait in the server is that of a
-     * member for a leader that has transferred its leadership and then lost power, which takes 70 seconds.
-     */
-    private static final Duration LIVENESS_BOUND = Duration.ofSeconds(90);
+    /** Without faults, every request must be answered within this time. It covers several ten-second timeouts in a row. */
+    private static final Duration LIVENESS_BOUND = Duration.ofSeconds(45);
 
     private static final int CLIENT_HOSTS = 3;
     private static final double REQUESTS_PER_SECOND = 15;
