@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Rewrites one class so that it calls {@link JdkHooks} during a simulation. Confined to the thread that loads the class. */
 final class ClassRewriter {
+    /** Chooses the event loop of a foreign thread by that thread's id, which depends on earlier runs. */
+    static final String VERTX_CLASS = "io/vertx/core/impl/VertxImpl";
+
     /** Native and intrinsic methods, whose calls are redirected, with the names of their hooks. */
     private static final Map<String, String> REDIRECTED_CALLS = Map.ofEntries(
             entry("java/lang/System.nanoTime", "nanoTime"),
@@ -193,6 +196,7 @@ final class ClassRewriter {
     private @Nullable String hookOf(InvokeInstruction call) {
         return switch (call.name().stringValue()) {
             case "wait" -> WAIT_HOOKS.get(call.type().stringValue());
+            case "getId", "threadId" -> className.equals(VERTX_CLASS) && call.owner().name().equalsString("java/lang/Thread") ? "threadNumber" : null;
             case "onSpinWait" -> replacesMonitors ? "reschedule" : null;
             case String name -> REDIRECTED_CALLS.get(call.owner().asInternalName() + "." + name);
         };

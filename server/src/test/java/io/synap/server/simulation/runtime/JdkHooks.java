@@ -80,6 +80,11 @@ public final class JdkHooks {
         Simulator.running().startThread(SimulatedProcess.current(), thread, thread::run);
     }
 
+    public static long threadNumber(Thread thread) {
+        SimulatedThread simulated = Simulator.running().find(thread);
+        return simulated == null ? 0 : simulated.number;
+    }
+
     public static boolean isAlive(Thread thread) {
         return thread.getState() != Thread.State.NEW && thread.getState() != Thread.State.TERMINATED;
     }

@@ -94,7 +94,7 @@ public final class SimulationAgent implements ClassFileTransformer {
         boolean replacesMonitors = text.contains("\4wait") || text.contains("\6notify") || text.contains("\11notifyAll")
                 || (name.startsWith("io/synap/") && (text.contains("onSpinWait") || mayLock(ClassFile.of().parse(bytes))));
         boolean readsClock = text.contains("java/lang/System") && (text.contains("nanoTime") || text.contains("currentTimeMillis"));
-        return replacesMonitors || readsClock || ClassRewriter.replacesBodiesOf(name)
+        return replacesMonitors || readsClock || name.equals(ClassRewriter.VERTX_CLASS) || ClassRewriter.replacesBodiesOf(name)
                 ? new ClassRewriter(CLASS_FILES.parse(bytes), replacesMonitors).rewrite(CLASS_FILES)
                 : null;
     }
