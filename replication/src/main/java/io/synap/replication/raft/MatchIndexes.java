@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -66,9 +67,14 @@ final class MatchIndexes {
         merge(group.call(member, request).getMatchIndexes());
     }
 
-    /** Exchanges indexes with all other reachable members, in parallel. */
-    void exchangeWithOthers(RaftGroupClient group, String self) {
-        group.callOthers(self, other -> exchange(group, other.name()));
+    /** Exchanges indexes with all other reachable members, in parallel. Returns whether any has responded. */
+    boolean exchangeWithOthers(RaftGroupClient group, String self) {
+        AtomicBoolean responded = new AtomicBoolean();
+        group.callOthers(self, other -> {
+            exchange(group, other.name());
+            responded.set(true);
+        });
+        return responded.get();
     }
 
     synchronized MatchIndexList toProto() {

@@ -344,9 +344,11 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         boolean leaderless = localDivision
                 .filter(division -> division.getInfo().getLeaderId() == null)
                 .isPresent();
-        if (membership.wasPromoted()
-                && (stopped || leaderless || membership.state() == State.REMOVED)
-                && becomeSpareIfReplaced()) {
+        boolean wasRemoved = membership.state() == State.REMOVED;
+        boolean hasExchanged = membership.wasPromoted()
+                && (stopped || leaderless || wasRemoved)
+                && matchIndexes.exchangeWithOthers(group, self);
+        if (hasExchanged && becomeSpareIfReplaced()) {
             return;
         }
         if (membership.state() == State.REJECTED) {
@@ -355,6 +357,10 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
             return;
         }
         if (membership.state() == State.REMOVED) {
+            // Only another member's response after the removal rules out a replacement. The next check asks again.
+            if (!wasRemoved || !hasExchanged || isReplaced()) {
+                return;
+            }
             throw new IOException(
                     "this server was removed from the cluster; to let it join again, start it with an empty"
                             + " folder (--data)");
@@ -368,7 +374,6 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     /** Turns this server into a spare if another spare has replaced it. Returns whether it did. */
     private boolean becomeSpareIfReplaced() {
-        matchIndexes.exchangeWithOthers(group, self);
         if (!isReplaced()) {
             return false;
         }

@@ -27,7 +27,8 @@ class ClusterSimulationTest {
 
     @Test
     void fixedSeedsOfEachStagePassAndARepeatedSeedHasTheSameTrace() throws Exception {
-        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=3", "-Dsynap.repeats=1", "-Dsynap.seconds=30")).hasSize(4);
+        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=3", "-Dsynap.repeats=1", "-Dsynap.seconds=30"))
+                .hasSize(4);
     }
 
     @Test
@@ -36,7 +37,8 @@ class ClusterSimulationTest {
         long seed = Long.getLong("synap.seed", 1);
         List<String> afterOthers = simulate(C1_ONLY, "-Dsynap.seed=" + seed, "-Dsynap.seeds=6");
 
-        assertThat(simulate(C1_ONLY, "-Dsynap.seed=" + (seed + 3), "-Dsynap.seeds=3")).isEqualTo(afterOthers.subList(3, 6));
+        assertThat(simulate(C1_ONLY, "-Dsynap.seed=" + (seed + 3), "-Dsynap.seeds=3"))
+                .isEqualTo(afterOthers.subList(3, 6));
     }
 
     @Test
@@ -51,17 +53,28 @@ class ClusterSimulationTest {
         assertThat(simulate(options)).isNotEmpty();
     }
 
-    /** Fails unless all runs pass, and returns their summaries. */
+    @Test
+    @Tag("nightly")
+    void replacedVoterBecomesASpareAlthoughNobodyAnswersAtItsRemoval() throws Exception {
+        assertThat(simulate(ReplacedVoterScenario.class, C1_ONLY)).isNotEmpty();
+    }
+
     private List<String> simulate(String... options) throws IOException, InterruptedException {
+        return simulate(SimulationMain.class, options);
+    }
+
+    /** Fails unless all runs pass, and returns their summaries. */
+    private List<String> simulate(Class<?> mainClass, String... options) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(SimulationJvm.command(folder));
         command.addAll(SimulatedNetwork.JVM_PROPERTIES);
         command.addAll(List.of(options));
-        command.add(SimulationMain.class.getName());
+        command.add(mainClass.getName());
         Process jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
         try (BufferedReader output = jvm.inputReader()) {
             List<String> lines = output.lines().peek(System.out::println).toList();
             assertThat(jvm.waitFor())
-                    .withFailMessage(() -> "the simulation has failed:\n" + String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size())))
+                    .withFailMessage(() -> "the simulation has failed:\n"
+                            + String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size())))
                     .isZero();
             return lines.stream().filter(line -> line.startsWith("passed ")).toList();
         } finally {
