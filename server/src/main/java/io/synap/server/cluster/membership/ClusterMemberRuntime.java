@@ -418,6 +418,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             if (!scheduler.trySleep(Duration.ofNanos(currentRaftNode.formerLeaseRemainingNanos(term)))) {
                 return;
             }
+            if (node.failure() != null) {
+                // A failed node can be elected until its shutdown has closed the Raft node.
+                return;
+            }
             LOG.info(
                     "this server leads the cluster, in term {} (member {}, group {})",
                     term,
@@ -488,7 +492,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 node.setPrimaryAddress(
                         ports.resp() > 0 ? host + ":" + ports.resp() : "http://" + host + ":" + ports.http());
                 return;
-            } catch (IOException e) {
+            } catch (IOException | IllegalArgumentException e) {
+                // The member list can lack the leader while this member replays older configuration entries.
                 LOG.debug("cannot fetch the client ports of {}", name, e);
                 scheduler.sleep(LEADER_ADDRESS_BACKOFF.delay(attempt));
             }

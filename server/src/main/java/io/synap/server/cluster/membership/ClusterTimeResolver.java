@@ -60,7 +60,7 @@ final class ClusterTimeResolver {
     private static TimeSample choose(
             ClusterScheduler scheduler, TimeSample ownSample, List<ClusterMember> others, TimeRpc rpc)
             throws IOException {
-        BlockingQueue<Future<TimeSample>> responses = new LinkedBlockingQueue<>();
+        BlockingQueue<Future<TimeSample>> responses = new LinkedBlockingQueue<>(Math.max(1, others.size()));
         for (ClusterMember member : others) {
             CompletableFuture<TimeSample> response = scheduler.submit(
                     "synap-cluster-time", () -> new TimeSample(rpc.call(member), scheduler.nanoTime()));
