@@ -81,7 +81,8 @@ final class JavaLintRules extends TreeScanner<Void, Void> {
         // Printing each link of a chain of calls would take quadratic time.
         String name = (member.getExpression() instanceof IdentifierTree type ? type.getName() : "") + "."
                 + member.getIdentifier();
-        String advice = BANNED_MEMBERS.get(name);
+        boolean sleepsInVirtualTime = name.equals("Thread.sleep") && place.contains("/server/simulation/");
+        String advice = sleepsInVirtualTime ? null : BANNED_MEMBERS.get(name);
         if (advice == null && member.getIdentifier().contentEquals("printStackTrace")) {
             advice = "log it, with a sentence that says what failed";
         }
