@@ -1,5 +1,6 @@
 package io.synap.server.simulation;
 
+import io.synap.server.simulation.cluster.ServerLogAppender;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.lifecycle.ServerInternals;
@@ -31,6 +32,7 @@ final class ReplacedVoterScenario {
 
     /** In some seeds the voter learns of its replacement first. Only the others print a line. */
     static void main() {
+        ServerLogAppender.install();
         ConcurrencyProbe.main();
         for (int seed = 0; seed < SEEDS; seed++) {
             ReplacedVoterScenario scenario = new ReplacedVoterScenario(seed);

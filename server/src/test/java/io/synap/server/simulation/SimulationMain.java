@@ -1,5 +1,6 @@
 package io.synap.server.simulation;
 
+import io.synap.server.simulation.cluster.ServerLogAppender;
 import io.synap.server.simulation.runtime.Simulator;
 import io.synap.server.simulation.runtime.Trace;
 import java.io.IOException;
@@ -42,6 +43,7 @@ final class SimulationMain {
     private int failureCount;
 
     static void main() throws IOException {
+        ServerLogAppender.install();
         ConcurrencyProbe.main();
         System.exit(new SimulationMain().runAll() ? 0 : 1);
     }

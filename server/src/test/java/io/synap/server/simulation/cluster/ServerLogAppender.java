@@ -18,7 +18,7 @@ public final class ServerLogAppender extends UnsynchronizedAppenderBase<ILogging
     private ServerLogAppender() {}
 
     /**
-     * Replaces the JVM's log output, unless that has been done. The first call should precede all runs, because the default
+     * Replaces the JVM's log output, unless that has been done. The call must precede all runs, because the default
      * output starts a thread.
      */
     public static void install() {

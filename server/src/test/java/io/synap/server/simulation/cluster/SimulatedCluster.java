@@ -37,7 +37,6 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Creates a cluster without nodes. The given settings replace those that the seed chooses. */
     public SimulatedCluster(Simulator simulator, SimulatedNetwork network, String... settings) {
-        ServerLogAppender.install();
         this.simulator = simulator;
         this.network = network;
         this.raft = new RaftModel(simulator, network);
