@@ -67,16 +67,26 @@ final class SimulationMain {
     }
 
     private void printTotals() {
-        double cpuSeconds = ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
-        System.out.printf(Locale.ROOT, "%d runs, %d failed: %.2f simulated hours in %.0f s of CPU time, %.1f simulated seconds in each%n",
-                runCount, failureCount, simulatedNanos / 3.6e12, cpuSeconds, simulatedNanos / 1e9 / cpuSeconds);
+        double cpuSeconds =
+                ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+        System.out.printf(
+                Locale.ROOT,
+                "%d runs, %d failed: %.2f simulated hours in %.0f s of CPU time, %.1f simulated seconds in each%n",
+                runCount,
+                failureCount,
+                simulatedNanos / 3.6e12,
+                cpuSeconds,
+                simulatedNanos / 1e9 / cpuSeconds);
     }
 
     /** Consecutive seeds take the selected stages in turn. */
     private static List<Run> plan() {
         String selected = System.getProperty("synap.stage");
-        List<Stage> stages = selected == null ? List.of(Stage.values())
-                : Arrays.stream(selected.toUpperCase(Locale.ROOT).split(",")).map(Stage::valueOf).toList();
+        List<Stage> stages = selected == null
+                ? List.of(Stage.values())
+                : Arrays.stream(selected.toUpperCase(Locale.ROOT).split(","))
+                        .map(Stage::valueOf)
+                        .toList();
         List<Run> runs = new ArrayList<>();
         for (int i = 0; i < Integer.getInteger("synap.seeds", 1); i++) {
             runs.add(new Run(stages.get(i % stages.size()), Long.getLong("synap.seed", 1) + i));
@@ -90,15 +100,24 @@ final class SimulationMain {
         Thread watchdog = startWatchdog(run);
         try {
             String summary = new ClusterSimulation(simulator, run.stage(), Duration.ofSeconds(faultSeconds)).run();
-            System.out.printf(Locale.ROOT, "passed %s, trace %016x, %.0f s: %s%n", run, trace.digest(), simulator.now() / 1e9, summary);
+            System.out.printf(
+                    Locale.ROOT,
+                    "passed %s, trace %016x, %.0f s: %s%n",
+                    run,
+                    trace.digest(),
+                    simulator.now() / 1e9,
+                    summary);
             if (!traceMode.isEmpty()) {
                 write(run + ".trace", trace.lines());
             }
         } catch (AssertionError violation) {
             List<String> lines = trace.lines();
-            lines.subList(Math.max(0, lines.size() - TRACE_LINES_PRINTED), lines.size()).forEach(System.out::println);
+            lines.subList(Math.max(0, lines.size() - TRACE_LINES_PRINTED), lines.size())
+                    .forEach(System.out::println);
             violation.printStackTrace(System.out);
-            reportFailure(run, String.valueOf(violation.getMessage()).lines().findFirst().orElse(""));
+            reportFailure(
+                    run,
+                    String.valueOf(violation.getMessage()).lines().findFirst().orElse(""));
             write(run + ".trace", lines);
             write(run + ".threads", simulator.describeThreads());
         } finally {
@@ -114,7 +133,8 @@ final class SimulationMain {
 
     private void checkSameTrace(Run run, Trace original, Trace repeated) throws IOException {
         if (original.digest() != repeated.digest()) {
-            reportFailure(run, "its second run has another trace; compare them with -Dsynap.repeats=1 -Dsynap.trace=threads");
+            reportFailure(
+                    run, "its second run has another trace; compare them with -Dsynap.repeats=1 -Dsynap.trace=threads");
             write(run + ".first.trace", original.lines());
             write(run + ".second.trace", repeated.lines());
         }
@@ -123,12 +143,14 @@ final class SimulationMain {
     private void reportFailure(Run run, String reason) {
         failureCount++;
         System.out.println("FAILED " + run + ": " + reason);
-        System.out.println("repeat it with: ./synap test 'ClusterSimulationTest#selectedSeedsPass' -Dsynap.stage=" + run.stageName()
-                + " -Dsynap.seed=" + run.seed() + " -Dsynap.seconds=" + faultSeconds);
+        System.out.println("repeat it with: ./synap test 'ClusterSimulationTest#selectedSeedsPass' -Dsynap.stage="
+                + run.stageName() + " -Dsynap.seed=" + run.seed() + " -Dsynap.seconds=" + faultSeconds);
     }
 
     private static void write(String name, List<String> lines) throws IOException {
-        System.out.println("wrote " + Files.write(Files.createDirectories(TRACES).resolve(name), lines).toAbsolutePath());
+        System.out.println("wrote "
+                + Files.write(Files.createDirectories(TRACES).resolve(name), lines)
+                        .toAbsolutePath());
     }
 
     private Thread startWatchdog(Run run) {

@@ -1,5 +1,6 @@
 package io.synap.server.simulation.fault;
 
+import io.synap.server.core.node.DataNode;
 import io.synap.server.simulation.cluster.SimulatedNode;
 import java.io.Closeable;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.List;
 /** One injected fault: its choice of nodes, its duration, and the actions that heal it. Confined to the fault's thread. */
 final class Fault implements Closeable {
     private static final Duration BURST = Duration.ofMillis(400);
+    private static final Duration ELECTION_TIME_MAX = Duration.ofSeconds(5);
 
     private final Deployment deployment;
     private final RandomChoices random;
@@ -59,6 +61,27 @@ final class Fault implements Closeable {
         SimulatedNode peer = random.oneOf(others);
         SimulatedNode leader = deployment.cluster().leader(peer.group());
         return peer.group() != focus.group() && leader != null && random.chance(0.8) ? leader : peer;
+    }
+
+    /** Prepares writes through a member to the focus node's shards. The caller must run the result, which sends them. */
+    Runnable prepareProbe(SimulatedNode member) throws InterruptedException {
+        long shards = focus.dataNode() instanceof DataNode data ? data.groups().servedShards() : 0;
+        Runnable probe = deployment
+                .workloads()
+                .prepareProbe(member.host(), shard -> (shards & (1L << shard)) != 0, member.equals(focus));
+        deployment.sleep(random.millis(10, 100));
+        return probe;
+    }
+
+    /** Waits until another member of the focus node's group leads, or an election should have ended. */
+    void awaitSuccessor() throws InterruptedException {
+        long deadline = deployment.simulator().now() + ELECTION_TIME_MAX.toNanos();
+        while (deployment.isFaultPhase()
+                && deployment.simulator().now() < deadline
+                && group().stream().noneMatch(node -> node.isLeader() && !node.equals(focus))) {
+            deployment.sleepUntilTransition(
+                    Duration.ofNanos(deadline - deployment.simulator().now()).plusMillis(1));
+        }
     }
 
     /** Reserves a node or a disk until the fault heals. Returns false if it is in use. */

@@ -16,12 +16,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when faults begin. Confined to the simulation. Each fault runs on its own thread, and has one of two causes:
+ * Decides when faults begin. Confined to the simulation. Each fault runs on its own thread, and has one of three causes:
  *
  * <ul>
  *   <li>An <em>episode</em> is a burst of requests, a few overlapping faults around a leader, and a calm period for recovery.
  *   <li>A <em>trigger</em> is a server start, a role change or a migration step. The states that follow last only milliseconds, so
  *       faults at random times would seldom hit them.
+ *   <li>A <em>directed fault</em> attacks one guarantee, after the other faults have healed. Every seed takes all their
+ *       kinds in turn, because random faults seldom produce such a schedule and often hide its effect.
  * </ul>
  */
 public final class FaultInjector {
@@ -29,6 +31,22 @@ public final class FaultInjector {
 
     /** Faults cause elections, which trigger faults. This limit for each episode lets the cluster recover. */
     private static final int TRIGGERED_FAULTS_MAX = 2;
+
+    private static final List<FaultKind> DIRECTED_KINDS = List.of(
+            FaultKind.DEPOSED_LEADER,
+            FaultKind.LATE_ACKNOWLEDGEMENTS,
+            FaultKind.LOST_REPLIES,
+            FaultKind.LATE_REQUESTS,
+            FaultKind.LOST_MEMBER,
+            FaultKind.REPLICATION_LAG);
+    private static final Duration DIRECTED_INTERVAL = Duration.ofSeconds(18);
+
+    // Above these average rates the cluster seldom serves, so the clients observe little.
+    private static final double FAULTS_PER_SECOND_MAX = 0.3;
+    private static final double SERVER_STARTS_PER_SECOND_MAX = 0.09;
+
+    /** The rates are averaged as if the run had begun this much earlier, which allows a first series of faults. */
+    private static final double RATE_CREDIT_SECONDS = 25;
 
     private static final Duration BURST = Duration.ofMillis(500);
     private static final Duration HEAL_TIMEOUT = Duration.ofMinutes(3);
@@ -39,6 +57,9 @@ public final class FaultInjector {
     private final RandomChoices random;
     private final FaultProfile profile;
     private final List<CountDownLatch> activeFaults = new ArrayList<>();
+    private final List<FaultKind> nextDirectedKinds = new ArrayList<>();
+    private int directedCount;
+    private int serverStarts;
     private int remainingTriggers;
     private int count;
     private boolean started;
@@ -56,12 +77,17 @@ public final class FaultInjector {
     public void injectFor(Duration faultTime) throws InterruptedException {
         simulator.trace("fault", profile.toString());
         started = true;
+        serverStarts = 0;
         simulator.schedule(faultTime.toNanos(), deployment::endFaultPhase);
         List<SimulatedHost> hosts = Deployment.hosts(deployment.cluster().nodes());
         hosts.forEach(host -> host.setClockRate(1 + profile.clockDrift() * random.oneOf(List.of(-1, 0, 1))));
         while (deployment.isFaultPhase()) {
             deployment.sleep(random.millis(500, profile.calmMillisMax()));
-            runEpisode();
+            if (simulator.now() > directedCount * DIRECTED_INTERVAL.toNanos()) {
+                runDirectedFault();
+            } else if (isWithinRates()) {
+                runEpisode();
+            }
         }
         hosts.forEach(host -> host.setClockRate(1));
         awaitHealed();
@@ -69,6 +95,28 @@ public final class FaultInjector {
 
     public int count() {
         return count;
+    }
+
+    private boolean isWithinRates() {
+        double seconds = RATE_CREDIT_SECONDS + simulator.now() / 1e9;
+        return count < FAULTS_PER_SECOND_MAX * seconds && serverStarts < SERVER_STARTS_PER_SECOND_MAX * seconds;
+    }
+
+    private void runDirectedFault() throws InterruptedException {
+        remainingTriggers = 0;
+        awaitHealed();
+        deployment.network().retransmitNow();
+        deployment.sleep(BURST);
+        SimulatedNode leader =
+                deployment.cluster().leader(random.oneOf(deployment.members()).group());
+        if (leader != null) {
+            if (nextDirectedKinds.isEmpty()) {
+                nextDirectedKinds.addAll(random.shuffled(DIRECTED_KINDS));
+            }
+            directedCount++;
+            begin(nextDirectedKinds.removeLast(), leader, random.millis(700, 2_500));
+            awaitHealed();
+        }
     }
 
     private void runEpisode() throws InterruptedException {
@@ -98,6 +146,7 @@ public final class FaultInjector {
     }
 
     private void installTriggers(SimulatedNode node, DataNode data) {
+        serverStarts++;
         trigger(node);
         data.onRoleChange(() -> {
             deployment.workloads().burst(BURST);
@@ -137,6 +186,12 @@ public final class FaultInjector {
     }
 
     private void inject(FaultKind kind, SimulatedNode focus) {
+        if (isWithinRates()) {
+            begin(kind, focus, profile.drawDuration(random));
+        }
+    }
+
+    private void begin(FaultKind kind, SimulatedNode focus, Duration duration) {
         if (!started || !deployment.isFaultPhase() || activeFaults.size() == CONCURRENT_FAULTS_MAX) {
             return;
         }
@@ -145,7 +200,7 @@ public final class FaultInjector {
         CountDownLatch healed = new CountDownLatch(1);
         activeFaults.add(healed);
         process.spawn(name, () -> {
-            try (Fault fault = new Fault(deployment, random, name, focus, profile.drawDuration(random))) {
+            try (Fault fault = new Fault(deployment, random, name, focus, duration)) {
                 kind.script(fault).run();
             }
             activeFaults.remove(healed);

@@ -7,9 +7,13 @@ enum FaultKind {
     DELAY(2),
     LINK_LOSS(3),
     ISOLATION(3),
-    LOST_MEMBER(2),
+    LOST_MEMBER(1),
     PARTITION(2),
-    REJECTING_FIREWALL(3),
+    REJECTING_FIREWALL(1),
+    DEPOSED_LEADER(1),
+    LATE_ACKNOWLEDGEMENTS(1),
+    LOST_REPLIES(1),
+    LATE_REQUESTS(1),
     CONNECTION_RESET(2),
     CONNECTION_STALL(2),
     LATE_DELIVERY(5),
@@ -46,6 +50,10 @@ enum FaultKind {
             case ISOLATION -> network::isolate;
             case PARTITION -> network::partition;
             case REJECTING_FIREWALL -> network::rejectConnections;
+            case DEPOSED_LEADER -> network::deposeLeader;
+            case LATE_ACKNOWLEDGEMENTS -> network::acknowledgeLate;
+            case LOST_REPLIES -> network::loseReplies;
+            case LATE_REQUESTS -> network::forwardLate;
             case CONNECTION_RESET -> network::resetConnections;
             case CONNECTION_STALL -> network::stallConnections;
             case LATE_DELIVERY -> network::deliverLate;

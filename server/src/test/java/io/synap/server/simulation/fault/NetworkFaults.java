@@ -7,6 +7,7 @@ import io.synap.server.simulation.runtime.SimulatedHost;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
@@ -65,17 +66,79 @@ final class NetworkFaults {
     }
 
     void isolate() throws InterruptedException {
-        isolateFor(fault.drawVictim(), Duration.ZERO);
+        SimulatedNode victim = fault.drawVictim();
+        cutOff(victim);
+        fault.hold(victim + " stays isolated");
     }
 
     /** Isolates a peer of the focus node until its member session has expired, while the leader usually stays. */
     void loseMember() throws InterruptedException {
         // The requests in flight then reach the leader that has ended their session, before another fault replaces it.
         fault.onHeal(network::retransmitNow);
-        isolateFor(fault.drawPeer(), Duration.ofSeconds(15));
+        SimulatedNode victim = fault.drawPeer();
+        Runnable probe = fault.prepareProbe(victim);
+        cutOff(victim);
+        probe.run();
+        deployment.sleep(Duration.ofSeconds(15));
+        fault.hold(victim + " stays isolated");
     }
 
-    private void isolateFor(SimulatedNode victim, Duration min) throws InterruptedException {
+    /** Cuts off a leader with a fresh lease until it has a successor, so that its last writes are never committed. */
+    void deposeLeader() throws InterruptedException {
+        Runnable probe = fault.prepareProbe(fault.focus());
+        fault.onHeal(network::retransmitNow);
+        if (random.chance(0.5)) {
+            cutOff(fault.focus());
+        } else {
+            var _ = raiseFirewall(Traffic.ALL);
+        }
+        probe.run();
+        fault.awaitSuccessor();
+        fault.hold(fault.focus() + " stays cut off");
+    }
+
+    /** Lets a leader commit its last entries when it already has a successor, of which it knows nothing. */
+    void acknowledgeLate() throws InterruptedException {
+        SimulatedNode leader = fault.focus();
+        Runnable probe = fault.prepareProbe(leader);
+        List<SimulatedNetwork.Handle> blocks = allExcept(List.of(leader)).stream()
+                .map(peer -> network.block(peer.host(), leader.host(), Traffic.RAFT))
+                .toList();
+        probe.run();
+        deployment.sleep(random.millis(20, 80));
+        List<SimulatedNetwork.Handle> dataInFlight = raiseFirewall(Traffic.ALL);
+        blocks.forEach(SimulatedNetwork.Handle::close);
+        fault.awaitSuccessor();
+        dataInFlight.forEach(SimulatedNetwork.Handle::close);
+        fault.hold(leader + " receives the acknowledgements that were in flight");
+    }
+
+    /** Breaks a member's connections after the leader has executed its forwarded writes, and before their replies. */
+    void loseReplies() throws InterruptedException {
+        SimulatedNode member = fault.drawPeer();
+        SimulatedHost leader = fault.focus().host();
+        Runnable probe = fault.prepareProbe(member);
+        fault.onHeal(network.block(leader, member.host(), Traffic.HTTP_AND_RESP));
+        probe.run();
+        deployment.sleep(random.millis(20, 200));
+        fault.trace("a reset loses the replies of " + leader.name() + " to " + member);
+        network.resetConnections(member.host(), leader, Traffic.HTTP_AND_RESP);
+    }
+
+    /** Delivers forwarded writes after their member has given them up or repeated them. */
+    void forwardLate() throws InterruptedException {
+        SimulatedNode member = fault.drawPeer();
+        SimulatedHost leader = fault.focus().host();
+        Runnable probe = fault.prepareProbe(member);
+        try (SimulatedNetwork.Handle _ = network.block(member.host(), leader, Traffic.HTTP_AND_RESP)) {
+            probe.run();
+            deployment.sleep(random.millis(60, 200));
+            fault.onHeal(network.resetOneSide(member.host(), leader, Traffic.HTTP_AND_RESP));
+        }
+        fault.hold("only " + member + " sees a reset, and its requests to " + leader.name() + " stay in flight");
+    }
+
+    private void cutOff(SimulatedNode victim) {
         // The only member of a group keeps serving its own clients.
         if (deployment.members(victim.group()).size() > 1) {
             fault.onHeal(deployment.workloads().memberCutOff(victim.host()));
@@ -86,8 +149,6 @@ final class NetworkFaults {
                 Direction.BOTH,
                 (from, to) -> network.block(from, to, Traffic.ALL));
         fault.trace(victim + " is isolated");
-        deployment.sleep(min);
-        fault.hold(victim + " stays isolated");
     }
 
     /** Separates a shard group, or the focus node with some others, from the rest. */
@@ -111,14 +172,22 @@ final class NetworkFaults {
      * leader then start an early election while its lease is valid.
      */
     void rejectConnections() throws InterruptedException {
+        var _ = raiseFirewall(random.chance(0.6) ? Traffic.ALL : Traffic.RAFT);
+        fault.hold("the firewall stays");
+    }
+
+    /** Returns the handles that deliver the data in flight to the focus node before the fault heals. */
+    private List<SimulatedNetwork.Handle> raiseFirewall(Traffic traffic) {
         SimulatedHost victim = fault.focus().host();
-        Traffic traffic = random.chance(0.6) ? Traffic.ALL : Traffic.RAFT;
+        List<SimulatedNetwork.Handle> resets = new ArrayList<>();
         for (SimulatedHost peer : Deployment.hosts(allExcept(List.of(fault.focus())))) {
             fault.onHeal(network.refuse(peer, victim, traffic));
             fault.onHeal(network.refuse(victim, peer, traffic));
-            fault.onHeal(network.resetOneSide(peer, victim, traffic));
+            resets.add(network.resetOneSide(peer, victim, traffic));
         }
-        fault.hold("a firewall rejects " + traffic + " connections of " + victim.name());
+        resets.forEach(fault::onHeal);
+        fault.trace("a firewall rejects " + traffic + " connections of " + victim.name());
+        return resets;
     }
 
     void resetConnections() throws IOException, InterruptedException {

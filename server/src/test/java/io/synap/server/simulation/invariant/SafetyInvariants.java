@@ -2,12 +2,14 @@ package io.synap.server.simulation.invariant;
 
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.lifecycle.ServerInternals;
 import io.synap.server.simulation.cluster.SimulatedCluster;
 import io.synap.server.simulation.cluster.SimulatedNode;
+import io.synap.server.simulation.runtime.SimulatedProcess;
 import io.synap.server.simulation.runtime.Simulator;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,9 +24,10 @@ import java.util.TreeMap;
  *
  * <ul>
  *   <li>A term has one leader, which starts with every committed operation.
- *   <li>When a leader starts to accept writes, no leader of an earlier term holds a read lease.
+ *   <li>Once a leader accepts writes, no leader of an earlier term holds a read lease.
  *   <li>The latest leaders of two groups never serve the same shard. An earlier leader may, because it cannot commit.
  *   <li>Members that have committed the same sequence of a shard have the same data in it.
+ *   <li>No request keeps waiting in a shard that has migrated away.
  *   <li>No background task of the cluster fails with an exception.
  * </ul>
  *
@@ -32,6 +35,8 @@ import java.util.TreeMap;
  */
 public final class SafetyInvariants {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration LEASE_CHECK_INTERVAL = Duration.ofMillis(100);
+    private static final int STRANDED_SAMPLES_MAX = 2;
 
     /** The last known state of a group's leader with the highest term. Bit i of the mask is shard i. */
     private record Leader(SimulatedNode node, long term, long servedShards) {}
@@ -46,6 +51,10 @@ public final class SafetyInvariants {
     private final Map<Integer, Leader> leaders = new TreeMap<>();
     private final Map<GroupShard, Sample> samples = new HashMap<>();
     private final long[] ownershipEpochs = new long[HashSlots.SHARDS];
+
+    /** For each node and shard, the number of consecutive samples in which requests have waited in vain. */
+    private final Map<SimulatedNode, int[]> strandedSamples = new HashMap<>();
+
     private boolean started;
     private int electionCount;
 
@@ -119,14 +128,22 @@ public final class SafetyInvariants {
     private void checkFormerLeases(Leader leader) {
         for (SimulatedNode other : cluster.nodes(leader.node().group())) {
             if (other.isLeader() && !other.equals(leader.node())) {
-                other.process().spawn("lease check", () -> {
-                    ServerProbe probe = ServerProbe.of(other);
-                    if (probe != null && other.isLeader() && probe.leaderTerm() < leader.term() && probe.holdsLease()) {
-                        fail(other + " still holds a read lease, while " + leader.node() + " accepts writes in term "
-                                + leader.term());
-                    }
-                });
+                other.process().spawn("lease check", () -> watchFormerLease(other, leader));
             }
+        }
+    }
+
+    /** A late message could renew the lease, so the check is repeated until the former leader steps down. */
+    private void watchFormerLease(SimulatedNode former, Leader leader) throws InterruptedException {
+        while (!SimulatedProcess.current().isCrashed()
+                && former.isLeader()
+                && ServerProbe.of(former) instanceof ServerProbe probe
+                && probe.leaderTerm() < leader.term()) {
+            if (probe.holdsLease()) {
+                fail(former + " holds a read lease, while " + leader.node() + " accepts writes in term "
+                        + leader.term());
+            }
+            Thread.sleep(LEASE_CHECK_INTERVAL);
         }
     }
 
@@ -165,7 +182,19 @@ public final class SafetyInvariants {
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             if (committed.get(shard) == probe.shard(shard).sequence()) {
                 compareDigest(node, probe, shard, committed.get(shard));
+                checkWaiters(node, probe, shard);
             }
+        }
+    }
+
+    private void checkWaiters(SimulatedNode node, ServerProbe probe, int shard) {
+        boolean isStranded = !node.process().isPaused()
+                && probe.shard(shard).placement().state() == ShardPlacement.State.AWAY
+                && probe.data().waiters().waiterCount(shard) > 0;
+        int[] counts = strandedSamples.computeIfAbsent(node, _ -> new int[HashSlots.SHARDS]);
+        counts[shard] = isStranded ? counts[shard] + 1 : 0;
+        if (counts[shard] > STRANDED_SAMPLES_MAX) {
+            fail("requests still wait on " + node + " in shard " + shard + ", which has migrated away");
         }
     }
 

@@ -26,7 +26,12 @@ final class AbandonedWaitWorkload implements Workload {
     public void start() {
         for (int i = 0; i < WAITERS_PER_MEMBER * context.members().size(); i++) {
             int memberIndex = i;
-            context.repeat("waits" + i, 100, () -> round(memberIndex));
+            context.spawn("waits" + i, () -> {
+                while (!context.isStopping()) {
+                    round(memberIndex);
+                    Thread.sleep(context.random.nextInt(3000));
+                }
+            });
         }
     }
 

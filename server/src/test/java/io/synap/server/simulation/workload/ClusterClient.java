@@ -77,7 +77,7 @@ final class ClusterClient {
         sessionPrefix = HexFormat.of().toHexDigits(context.random.nextLong());
         transport = context.pick(List.of(Transport.values()));
         timeoutMillis = context.pick(List.of(300, 1000, 3000, PATIENT, PATIENT));
-        retriesMax = context.pick(List.of(0, 3, 10));
+        retriesMax = context.pick(List.of(0, 2, 6));
         numbered = !context.oneIn(3);
         context.clients.add(this);
     }
@@ -167,10 +167,28 @@ final class ClusterClient {
             }
             open.removeIf(request -> !request.isPending());
             if (!open.isEmpty() && !isRedirected) {
-                Thread.sleep(context.random.nextInt(10 << Math.min(retries, 7)));
+                Thread.sleep(context.random.nextInt(10 << Math.min(2 * retries, 8)));
             }
         }
         pipeline.forEach(request -> context.count(request.outcome.name().toLowerCase(Locale.ROOT)));
+    }
+
+    /** Counts an attempt without sending it, and returns its JSON envelope. */
+    String withholdAttempt(Request request) {
+        request.attempts++;
+        return envelope(request, request);
+    }
+
+    /** Sends a withheld attempt to any member, on a connection of its own. Any reply is valid. */
+    void deliverWithheld(String envelope) {
+        String member = context.pick(context.members());
+        trace("a withheld attempt goes to " + member + ": " + envelope);
+        try (HttpConnection connection = new HttpConnection(context.network, member, Duration.ofSeconds(1))) {
+            trace("the withheld attempt -> "
+                    + connection.request("POST", "/api/v1/command", envelope).body());
+        } catch (IOException e) {
+            trace("has no connection to " + member + ": " + e);
+        }
     }
 
     private boolean isRepeatable(Request request) {

@@ -62,16 +62,16 @@ final class KeyPool {
     KeyHistory get(int index) {
         KeyHistory history = active.get(index);
         if (history == null || history.isFull()) {
-            history = new KeyHistory(newKeys.get());
+            history = add(newKeys.get());
             active.put(index, history);
-            histories.add(history);
         }
         return history;
     }
 
-    /** Makes {@link #get} return another key for this index. */
-    void retire(int index) {
-        active.remove(index);
+    /** Adds keys that the caller has named. */
+    KeyHistory add(List<String> keys) {
+        histories.add(new KeyHistory(keys));
+        return histories.getLast();
     }
 
     void read(ClusterClient client, KeyHistory history) throws InterruptedException {

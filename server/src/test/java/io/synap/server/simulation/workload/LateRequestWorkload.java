@@ -43,7 +43,7 @@ final class LateRequestWorkload implements Workload {
                 .retries(10)));
         for (Configurer configurer : configurers) {
             configurer.startNextQueue();
-            context.repeat(configurer.writer.name, 250 * members, configurer::step);
+            context.repeatAtProbes(configurer.writer.name, configurer::step);
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
  */
 final class StaleReadWorkload implements Workload {
     private static final int KEYS_PER_WRITER = 4;
-    private static final int TRIES_MAX = 6;
+    private static final int TRIES_MAX = 4;
     private static final Duration SLOW_WRITE = Duration.ofMillis(50);
 
     private final WorkloadContext context;
@@ -35,7 +35,7 @@ final class StaleReadWorkload implements Workload {
                     .timeout(context.random.nextInt(200, 700))
                     .retries(0);
             int firstKey = i * KEYS_PER_WRITER;
-            context.repeat(writer.name, 120 * members, () -> writeAndRead(writer, firstKey));
+            context.repeat(writer.name, 200 * members, () -> writeAndRead(writer, firstKey));
         }
     }
 
@@ -58,7 +58,7 @@ final class StaleReadWorkload implements Workload {
             }
         }
         // The member is down or cut off, so further writes would only use up the request budget.
-        Thread.sleep(2000);
+        Thread.sleep(4000);
     }
 
     @Override

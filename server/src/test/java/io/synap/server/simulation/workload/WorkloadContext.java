@@ -24,7 +24,7 @@ final class WorkloadContext {
     private static final Duration LIVENESS_BOUND = Duration.ofSeconds(45);
 
     private static final int CLIENT_HOSTS = 3;
-    private static final double REQUESTS_PER_SECOND = 15;
+    private static final double REQUESTS_PER_SECOND = 8;
     private static final int QUIET_SLOWDOWN = 8;
 
     /** One iteration of a client thread. */
@@ -49,6 +49,7 @@ final class WorkloadContext {
     private final Set<String> runningClients = new TreeSet<>();
     private final Set<String> runningSubscribers = new TreeSet<>();
     private CountDownLatch nextBurst = new CountDownLatch(1);
+    private CountDownLatch nextProbe = new CountDownLatch(1);
     private long burstEnd;
     private long faultsEnd = Request.NEVER;
     private long lastTimestamp;
@@ -125,9 +126,27 @@ final class WorkloadContext {
     void repeat(String name, int burstMillis, Step step) {
         spawn(name, () -> {
             for (pause(burstMillis); !stopping; pause(burstMillis)) {
-                step.run();
+                // Every burst wakes the client, so longer pauses alone cannot keep the budget.
+                if (random.nextDouble(slowdown()) < 1.5) {
+                    step.run();
+                }
             }
         });
+    }
+
+    /** Repeats a step at each {@link #signalProbe}, and every few seconds, until the clients stop. */
+    void repeatAtProbes(String name, Step step) {
+        spawn(name, () -> {
+            while (!stopping) {
+                step.run();
+                var _ = nextProbe.await(random.nextInt(12_000), TimeUnit.MILLISECONDS);
+            }
+        });
+    }
+
+    void signalProbe() {
+        nextProbe.countDown();
+        nextProbe = new CountDownLatch(stopping ? 0 : 1);
     }
 
     /** Repeats a step until the final checks have ended. */
@@ -135,16 +154,20 @@ final class WorkloadContext {
         spawn(runningSubscribers, name, () -> {
             while (!verified) {
                 step.run();
-                Thread.sleep(random.nextInt(1, 600));
+                Thread.sleep(random.nextInt(1, oneIn(2) ? 300 : 3000));
             }
         });
     }
 
-    /** Pauses are longer between bursts, and grow while the run is above its average request rate. */
-    private void pause(int burstMillis) throws InterruptedException {
+    /** Returns a factor that grows while the run is above its average request rate. */
+    private double slowdown() {
         double usedBudget = requestCount / (REQUESTS_PER_SECOND * (10 + simulator.now() / 1e9));
-        double scale = Math.clamp(Math.pow(usedBudget, 4), 0.5, 4);
-        long nanos = (long) (random.nextDouble(2e6) * burstMillis * scale);
+        return Math.clamp(Math.pow(usedBudget, 4), 0.5, 4);
+    }
+
+    /** Pauses are longer between bursts. */
+    private void pause(int burstMillis) throws InterruptedException {
+        long nanos = (long) (random.nextDouble(2e6) * burstMillis * slowdown());
         if (simulator.now() < burstEnd) {
             TimeUnit.NANOSECONDS.sleep(nanos);
         } else if (nextBurst.await(nanos * QUIET_SLOWDOWN, TimeUnit.NANOSECONDS)) {
@@ -188,6 +211,7 @@ final class WorkloadContext {
 
     void stopClients() throws InterruptedException {
         stopping = true;
+        signalProbe();
         nextBurst.countDown();
         awaitClients();
     }

@@ -11,6 +11,7 @@ import java.io.Closeable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -19,20 +20,25 @@ import java.util.function.Supplier;
  */
 public final class Workloads {
     private final WorkloadContext context;
+    private final InterruptedWriteWorkload interruptedWrites;
     private final List<Workload> workloads = new ArrayList<>();
 
     /** @param servers returns the current members of all shard groups, including those that are down */
     public Workloads(Simulator simulator, SimulatedNetwork network, Supplier<List<SimulatedHost>> servers, int groups) {
         context = new WorkloadContext(simulator, network, servers, groups);
-        // The workloads share one request budget, so each is more intense in a run that omits others.
+        interruptedWrites = new InterruptedWriteWorkload(context);
+        workloads.addAll(List.of(
+                interruptedWrites,
+                new OvertakenAttemptWorkload(context),
+                new StaleReadWorkload(context),
+                new AbandonedWaitWorkload(context),
+                new LateRequestWorkload(context)));
+        // The remaining workloads share one request budget, so each is more intense in a run that omits others.
         KeyWorkload.Type requiredType = context.pick(List.of(KeyWorkload.Type.values()));
         for (KeyWorkload.Type type : KeyWorkload.Type.values()) {
-            include(type == requiredType ? 100 : 35, () -> new KeyWorkload(context, type));
+            include(type == requiredType ? 100 : 25, () -> new KeyWorkload(context, type));
         }
-        include(75, () -> new StaleReadWorkload(context));
-        include(85, () -> new AbandonedWaitWorkload(context));
-        include(60, () -> new AbandonedWriteWorkload(context));
-        include(65, () -> new LateRequestWorkload(context));
+
         include(45, () -> new QueueWorkload(context));
         include(60, () -> new EventWorkload(context, EventWorkload.Source.ROOM));
         include(30, () -> new EventWorkload(context, EventWorkload.Source.WATCH));
@@ -71,6 +77,29 @@ public final class Workloads {
     /** Wakes the clients, and raises their request rate for this time. */
     public void burst(Duration duration) {
         context.burst(duration);
+    }
+
+    /**
+     * Prepares writes of each kind on a member, and blocks briefly meanwhile. The caller must run the result, which sends
+     * them, as soon as it has cut the member's links.
+     *
+     * @param shards the shards to prefer
+     * @param readsAtOnce whether a read on the same member follows each write
+     */
+    public Runnable prepareProbe(SimulatedHost member, IntPredicate shards, boolean readsAtOnce)
+            throws InterruptedException {
+        List<String> tags = context.hashTags.stream()
+                .filter(tag -> shards.test(HashSlots.shardOf(tag.getBytes(UTF_8))))
+                .toList();
+        // The operator may just have removed the member.
+        int memberIndex = Math.max(0, context.members().indexOf(member.address()));
+        context.signalProbe();
+        Runnable sendWrites =
+                interruptedWrites.prepare(memberIndex, tags.isEmpty() ? context.hashTags : tags, readsAtOnce);
+        return () -> {
+            sendWrites.run();
+            context.signalProbe();
+        };
     }
 
     /** Declares that a member can send nothing to any other server until the result is closed, so its sessions expire. */
