@@ -42,9 +42,16 @@ final class ConcurrencyProbe {
             var _ = new CountDownLatch(1).await(TIMEOUT_SECONDS, SECONDS);
         });
         expectTimeouts(1, "queue", () -> new SynchronousQueue<>().poll(TIMEOUT_SECONDS, SECONDS));
-        expectTimeouts(1, "future", () -> new CompletableFuture<>().completeOnTimeout("", TIMEOUT_SECONDS, SECONDS).thenRunAsync(() -> {}).join());
+        expectTimeouts(
+                1,
+                "future",
+                () -> new CompletableFuture<>()
+                        .completeOnTimeout("", TIMEOUT_SECONDS, SECONDS)
+                        .thenRunAsync(() -> {})
+                        .join());
         expectTimeouts(1, "scheduled executor", () -> {
-            try (ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
+            try (ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(
+                    Thread.ofVirtual().factory())) {
                 executor.schedule(() -> {}, TIMEOUT_SECONDS, SECONDS).get();
             }
         });
@@ -82,7 +89,10 @@ final class ConcurrencyProbe {
             process.spawn("paused", ConcurrencyProbe::sleep).join();
         });
         host.setClockRate(0.5);
-        expectTimeouts(2, "slow clock", () -> process.spawn("slow", ConcurrencyProbe::sleep).join());
+        expectTimeouts(
+                2,
+                "slow clock",
+                () -> process.spawn("slow", ConcurrencyProbe::sleep).join());
     }
 
     private synchronized void sleepWithMonitorAndNotify() throws InterruptedException {
@@ -101,7 +111,8 @@ final class ConcurrencyProbe {
         Instant start = Instant.now();
         task.run();
         Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-        if (elapsed.toSeconds() != count * TIMEOUT_SECONDS || !start.plus(elapsed).equals(Instant.now())) {
+        if (elapsed.toSeconds() != count * TIMEOUT_SECONDS
+                || !start.plus(elapsed).equals(Instant.now())) {
             throw new AssertionError("the simulation of '" + name + "' took " + elapsed + " on this JDK");
         }
     }

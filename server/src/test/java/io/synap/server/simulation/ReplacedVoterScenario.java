@@ -1,9 +1,9 @@
 package io.synap.server.simulation;
 
-import io.synap.server.simulation.cluster.ServerLogAppender;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.lifecycle.ServerInternals;
+import io.synap.server.simulation.cluster.ServerLogAppender;
 import io.synap.server.simulation.cluster.SimulatedCluster;
 import io.synap.server.simulation.cluster.SimulatedNode;
 import io.synap.server.simulation.network.SimulatedNetwork;

@@ -50,7 +50,8 @@ final class ClassRewriter {
             entry("jdk/internal/vm/ContinuationSupport.isSupported", "hasVirtualThreadScheduler"));
 
     /** The overloads of {@link Object#wait}. */
-    private static final Map<String, String> WAIT_HOOKS = Map.of("()V", "await", "(J)V", "awaitMillis", "(JI)V", "awaitNanos");
+    private static final Map<String, String> WAIT_HOOKS =
+            Map.of("()V", "await", "(J)V", "awaitMillis", "(JI)V", "awaitNanos");
 
     /** Methods whose bodies are replaced, with their parameter types and the names of their hooks. */
     private static final Map<String, String> REPLACED_BODIES = Map.ofEntries(
@@ -61,13 +62,18 @@ final class ClassRewriter {
             entry("java/util/Random.seedUniquifier()", "nextSeed"),
             entry("java/util/concurrent/ThreadLocalRandom.nextSeed()", "nextLong"),
             entry("java/util/concurrent/ForkJoinPool.execute(Runnable)", "execute"),
-            entry("java/util/concurrent/CompletableFuture.arrangeTimeout(long,CompletableFuture$Timeout)", "arrangeTimeout"),
+            entry(
+                    "java/util/concurrent/CompletableFuture.arrangeTimeout(long,CompletableFuture$Timeout)",
+                    "arrangeTimeout"),
             entry("java/util/concurrent/CompletableFuture.delayedExecutor(long,TimeUnit)", "delayedExecutor"),
-            entry("java/util/concurrent/CompletableFuture.delayedExecutor(long,TimeUnit,Executor)", "delayedExecutorOn"),
+            entry(
+                    "java/util/concurrent/CompletableFuture.delayedExecutor(long,TimeUnit,Executor)",
+                    "delayedExecutorOn"),
             entry("io/netty/util/concurrent/GlobalEventExecutor.execute(Runnable)", "execute"));
 
     private static final Set<String> CLASSES_WITH_REPLACED_BODIES = REPLACED_BODIES.keySet().stream()
-            .map(method -> method.substring(0, method.indexOf('.'))).collect(Collectors.toSet());
+            .map(method -> method.substring(0, method.indexOf('.')))
+            .collect(Collectors.toSet());
 
     /** The random fields that decide the iteration order of {@code Set.of} and {@code Map.of}, with fixed values. */
     private static final Map<String, ConstantDesc> FIXED_FIELDS = Map.of("SALT32L", 0L, "REVERSE", 0);
@@ -75,8 +81,11 @@ final class ClassRewriter {
     private static final ClassDesc HOOKS = ClassDesc.of(JdkHooks.class.getName());
 
     private static final Map<String, MethodTypeDesc> HOOK_TYPES = Arrays.stream(JdkHooks.class.getDeclaredMethods())
-            .collect(Collectors.toMap(Method::getName, method -> MethodTypeDesc.ofDescriptor(
-                    MethodType.methodType(method.getReturnType(), method.getParameterTypes()).descriptorString())));
+            .collect(Collectors.toMap(
+                    Method::getName,
+                    method -> MethodTypeDesc.ofDescriptor(
+                            MethodType.methodType(method.getReturnType(), method.getParameterTypes())
+                                    .descriptorString())));
 
     private final ClassModel model;
     private final String className;
@@ -111,12 +120,15 @@ final class ClassRewriter {
         boolean isSynchronized = replacesMonitors && method.flags().has(AccessFlag.SYNCHRONIZED);
         owner.transformMethod(method, (builder, element) -> {
             switch (element) {
-                case AccessFlags flags when isSynchronized -> builder.withFlags(flags.flagsMask() & ~ClassFile.ACC_SYNCHRONIZED);
-                case CodeModel body when isSynchronized -> builder.withCode(code -> emitSynchronized(code, method, body));
-                case CodeModel body -> builder.withCode(code -> {
-                    emitReplacedBody(code, method);
-                    body.forEach(instruction -> emit(code, instruction));
-                });
+                case AccessFlags flags
+                when isSynchronized -> builder.withFlags(flags.flagsMask() & ~ClassFile.ACC_SYNCHRONIZED);
+                case CodeModel body
+                when isSynchronized -> builder.withCode(code -> emitSynchronized(code, method, body));
+                case CodeModel body ->
+                    builder.withCode(code -> {
+                        emitReplacedBody(code, method);
+                        body.forEach(instruction -> emit(code, instruction));
+                    });
                 default -> builder.with(element);
             }
         });
@@ -127,7 +139,8 @@ final class ClassRewriter {
         if (!replacesBodiesOf(className)) {
             return;
         }
-        String signature = method.methodName().stringValue() + method.methodTypeSymbol().displayDescriptor();
+        String signature =
+                method.methodName().stringValue() + method.methodTypeSymbol().displayDescriptor();
         String hook = REPLACED_BODIES.get(className + "." + signature.substring(0, signature.indexOf(')') + 1));
         if (hook != null) {
             callHook(code, "isSimulated").ifThen(simulated -> {
@@ -136,7 +149,8 @@ final class ClassRewriter {
                     simulated.loadLocal(TypeKind.from(parameter), slot);
                     slot += TypeKind.from(parameter).slotSize();
                 }
-                callHook(simulated, hook).return_(TypeKind.from(method.methodTypeSymbol().returnType()));
+                callHook(simulated, hook)
+                        .return_(TypeKind.from(method.methodTypeSymbol().returnType()));
             });
         }
     }
@@ -162,12 +176,23 @@ final class ClassRewriter {
     private void emit(CodeBuilder code, CodeElement instruction) {
         switch (instruction) {
             case InvokeInstruction call -> emitCall(code, call);
-            case InvokeDynamicInstruction lambda when lambda.invokedynamic().bootstrap().bootstrapMethod().reference().name().equalsString("metafactory") ->
-                code.invokedynamic(lambda.invokedynamic().asSymbol().withArgs(
-                        lambda.bootstrapArgs().stream().map(ClassRewriter::redirectClockReference).toArray(ConstantDesc[]::new)));
-            case MonitorInstruction monitor when replacesMonitors ->
+            case InvokeDynamicInstruction lambda
+            when lambda.invokedynamic()
+                    .bootstrap()
+                    .bootstrapMethod()
+                    .reference()
+                    .name()
+                    .equalsString("metafactory") ->
+                code.invokedynamic(lambda.invokedynamic()
+                        .asSymbol()
+                        .withArgs(lambda.bootstrapArgs().stream()
+                                .map(ClassRewriter::redirectClockReference)
+                                .toArray(ConstantDesc[]::new)));
+            case MonitorInstruction monitor
+            when replacesMonitors ->
                 callHook(code, monitor.opcode() == Opcode.MONITORENTER ? "enterMonitor" : "exitMonitor");
-            case FieldInstruction field when className.startsWith("java/util/ImmutableCollections")
+            case FieldInstruction field
+            when className.startsWith("java/util/ImmutableCollections")
                     && FIXED_FIELDS.containsKey(field.name().stringValue()) ->
                 code.loadConstant(FIXED_FIELDS.get(field.name().stringValue()));
             default -> code.with(instruction);
@@ -176,7 +201,9 @@ final class ClassRewriter {
 
     private void emitCall(CodeBuilder code, InvokeInstruction call) {
         String name = call.name().stringValue();
-        if (replacesMonitors && (name.equals("notify") || name.equals("notifyAll")) && call.type().equalsString("()V")) {
+        if (replacesMonitors
+                && (name.equals("notify") || name.equals("notifyAll"))
+                && call.type().equalsString("()V")) {
             callHook(code, "notifyWaiters");
             return;
         }
@@ -189,14 +216,18 @@ final class ClassRewriter {
         if (hook == null) {
             code.with(call);
         } else {
-            callHook(code, hook.equals("start") ? "startsSimulatedThread" : "isSimulated").ifThenElse(simulated -> callHook(simulated, hook), real -> real.with(call));
+            callHook(code, hook.equals("start") ? "startsSimulatedThread" : "isSimulated")
+                    .ifThenElse(simulated -> callHook(simulated, hook), real -> real.with(call));
         }
     }
 
     private @Nullable String hookOf(InvokeInstruction call) {
         return switch (call.name().stringValue()) {
             case "wait" -> WAIT_HOOKS.get(call.type().stringValue());
-            case "getId", "threadId" -> className.equals(VERTX_CLASS) && call.owner().name().equalsString("java/lang/Thread") ? "threadNumber" : null;
+            case "getId", "threadId" ->
+                className.equals(VERTX_CLASS) && call.owner().name().equalsString("java/lang/Thread")
+                        ? "threadNumber"
+                        : null;
             case "onSpinWait" -> replacesMonitors ? "reschedule" : null;
             case String name -> REDIRECTED_CALLS.get(call.owner().asInternalName() + "." + name);
         };
@@ -204,7 +235,8 @@ final class ClassRewriter {
 
     /** Redirects a method reference such as {@code System::nanoTime}. */
     private static ConstantDesc redirectClockReference(ConstantDesc argument) {
-        return argument instanceof DirectMethodHandleDesc method && method.owner().descriptorString().equals("Ljava/lang/System;")
+        return argument instanceof DirectMethodHandleDesc method
+                        && method.owner().descriptorString().equals("Ljava/lang/System;")
                         && HOOK_TYPES.containsKey(method.methodName())
                 ? MethodHandleDesc.ofMethod(method.kind(), HOOKS, method.methodName(), method.invocationType())
                 : argument;

@@ -8,7 +8,8 @@ public final class Event implements Comparable<Event> {
     private final long sequence;
 
     /** Null after a cancellation. */
-    @Nullable Runnable action;
+    @Nullable
+    Runnable action;
 
     Event(long dueNanos, long sequence, Runnable action) {
         this.dueNanos = dueNanos;
@@ -22,6 +23,8 @@ public final class Event implements Comparable<Event> {
 
     @Override
     public int compareTo(Event other) {
-        return dueNanos != other.dueNanos ? Long.compare(dueNanos, other.dueNanos) : Long.compare(sequence, other.sequence);
+        return dueNanos != other.dueNanos
+                ? Long.compare(dueNanos, other.dueNanos)
+                : Long.compare(sequence, other.sequence);
     }
 }

@@ -39,7 +39,10 @@ public final class JdkHooks {
 
     /** Walking the stack is slow, so it is skipped unless the current step has loaded a class. */
     private static boolean isInStaticInitializer() {
-        return stepHasLoadedClass && StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("<clinit>")));
+        return stepHasLoadedClass
+                && StackWalker.getInstance()
+                        .walk(frames ->
+                                frames.anyMatch(frame -> frame.getMethodName().equals("<clinit>")));
     }
 
     // --- Clocks ---
@@ -50,7 +53,9 @@ public final class JdkHooks {
         }
         Simulator simulator = Simulator.running();
         SimulatedProcess process = simulator.currentProcess;
-        return process == null ? SimulatedHost.NANO_TIME_ORIGIN + simulator.now() : process.host().nanoTime();
+        return process == null
+                ? SimulatedHost.NANO_TIME_ORIGIN + simulator.now()
+                : process.host().nanoTime();
     }
 
     public static long currentTimeMillis() {
@@ -60,7 +65,9 @@ public final class JdkHooks {
     public static Instant currentInstant() {
         Simulator simulator = Simulator.running();
         SimulatedProcess process = simulator.currentProcess;
-        return process == null ? SimulatedHost.START.plusNanos(simulator.now()) : process.host().wallTime();
+        return process == null
+                ? SimulatedHost.START.plusNanos(simulator.now())
+                : process.host().wallTime();
     }
 
     // --- Threads ---
@@ -178,7 +185,8 @@ public final class JdkHooks {
 
     private static Event executeAfter(long nanos, Runnable task) {
         SimulatedProcess process = SimulatedProcess.current();
-        return process.simulator().schedule(process.host().toTrueNanos(nanos), () -> process.spawn("delayed", task::run));
+        return process.simulator()
+                .schedule(process.host().toTrueNanos(nanos), () -> process.spawn("delayed", task::run));
     }
 
     // --- Randomness ---

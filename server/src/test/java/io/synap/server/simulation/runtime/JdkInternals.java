@@ -31,12 +31,16 @@ final class JdkInternals {
             Class<?> holder = Class.forName("java.lang.Thread$FieldHolder");
             Object scope = scopeType.getConstructor(String.class).newInstance("simulation");
             MethodHandles.Lookup lookup = MethodHandles.lookup();
-            NEW_CONTINUATION = lookup.findConstructor(continuation, methodType(void.class, scopeType, Runnable.class)).bindTo(scope);
-            RUN = lookup.findVirtual(continuation, "run", methodType(void.class)).asType(methodType(void.class, Object.class));
-            YIELD = lookup.findStatic(continuation, "yield", methodType(boolean.class, scopeType)).bindTo(scope);
+            NEW_CONTINUATION = lookup.findConstructor(continuation, methodType(void.class, scopeType, Runnable.class))
+                    .bindTo(scope);
+            RUN = lookup.findVirtual(continuation, "run", methodType(void.class))
+                    .asType(methodType(void.class, Object.class));
+            YIELD = lookup.findStatic(continuation, "yield", methodType(boolean.class, scopeType))
+                    .bindTo(scope);
             STACK_WALKER = lookup.findVirtual(continuation, "stackWalker", methodType(StackWalker.class));
             MethodHandles.Lookup inThread = MethodHandles.privateLookupIn(Thread.class, lookup);
-            SET_CURRENT_THREAD = inThread.findVirtual(Thread.class, "setCurrentThread", methodType(void.class, Thread.class));
+            SET_CURRENT_THREAD =
+                    inThread.findVirtual(Thread.class, "setCurrentThread", methodType(void.class, Thread.class));
             EXIT = inThread.findVirtual(Thread.class, "exit", methodType(void.class));
             FIELD_HOLDER = inThread.findVarHandle(Thread.class, "holder", holder);
             THREAD_STATUS = inThread.findVarHandle(holder, "threadStatus", int.class);

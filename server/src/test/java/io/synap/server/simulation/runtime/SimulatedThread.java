@@ -43,7 +43,11 @@ final class SimulatedThread {
             body.run();
         } catch (Throwable e) {
             if (!process.isCrashed()) {
-                simulator.fail(e instanceof AssertionError ? e : new AssertionError("the thread " + this + " of " + process.host() + " has died of " + e, e));
+                simulator.fail(
+                        e instanceof AssertionError
+                                ? e
+                                : new AssertionError(
+                                        "the thread " + this + " of " + process.host() + " has died of " + e, e));
             }
         } finally {
             exit();
@@ -130,9 +134,14 @@ final class SimulatedThread {
     }
 
     String describe() {
-        StackWalker stack = Thread.currentThread().equals(thread) ? StackWalker.getInstance() : JdkInternals.stackOf(continuation);
-        return this + stack.walk(frames -> frames.filter(frame -> !frame.getClassName().startsWith(getClass().getPackageName()))
-                .map(frame -> "\n\tat " + frame).collect(Collectors.joining())).toString();
+        StackWalker stack =
+                Thread.currentThread().equals(thread) ? StackWalker.getInstance() : JdkInternals.stackOf(continuation);
+        return this
+                + stack.walk(frames -> frames.filter(frame -> !frame.getClassName()
+                                        .startsWith(getClass().getPackageName()))
+                                .map(frame -> "\n\tat " + frame)
+                                .collect(Collectors.joining()))
+                        .toString();
     }
 
     @Override

@@ -54,7 +54,9 @@ public final class SimulationAgent implements ClassFileTransformer {
     private static final List<String> JDK_CLASSES_WITH_MONITORS = List.of("java/util/Timer", "java/util/TimerThread");
 
     /** Computes stack maps from class files, because a transformer must not load classes. */
-    private static final ClassFile CLASS_FILES = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(ClassHierarchyResolver.ofResourceParsing(ClassLoader.getSystemClassLoader()).cached(ConcurrentHashMap::new)));
+    private static final ClassFile CLASS_FILES = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(
+            ClassHierarchyResolver.ofResourceParsing(ClassLoader.getSystemClassLoader())
+                    .cached(ConcurrentHashMap::new)));
 
     private static final byte MONITORENTER = (byte) 0xC2;
 
@@ -72,13 +74,20 @@ public final class SimulationAgent implements ClassFileTransformer {
     }
 
     @Override
-    public byte @Nullable [] transform(@Nullable ClassLoader loader, @Nullable String name, @Nullable Class<?> redefined, ProtectionDomain domain, byte[] bytes) {
+    public byte @Nullable [] transform(
+            @Nullable ClassLoader loader,
+            @Nullable String name,
+            @Nullable Class<?> redefined,
+            ProtectionDomain domain,
+            byte[] bytes) {
         JdkHooks.stepHasLoadedClass = true;
         try {
             if (redefined != null) {
                 return new ClassRewriter(ClassFile.of().parse(bytes), false).rewrite(ClassFile.of());
             }
-            return name != null && (loader != null || JDK_CLASSES_WITH_MONITORS.contains(name)) ? rewriteIfNeeded(name, bytes) : null;
+            return name != null && (loader != null || JDK_CLASSES_WITH_MONITORS.contains(name))
+                    ? rewriteIfNeeded(name, bytes)
+                    : null;
         } catch (RuntimeException | LinkageError e) {
             // The JVM would ignore the exception, and load the class unchanged.
             new IllegalStateException("cannot rewrite " + name, e).printStackTrace();
@@ -91,10 +100,18 @@ public final class SimulationAgent implements ClassFileTransformer {
     private static byte @Nullable [] rewriteIfNeeded(String name, byte[] bytes) {
         String text = new String(bytes, StandardCharsets.ISO_8859_1);
         // In the constant pool, a name follows its length.
-        boolean replacesMonitors = text.contains("\4wait") || text.contains("\6notify") || text.contains("\11notifyAll")
-                || (name.startsWith("io/synap/") && (text.contains("onSpinWait") || mayLock(ClassFile.of().parse(bytes))));
-        boolean readsClock = text.contains("java/lang/System") && (text.contains("nanoTime") || text.contains("currentTimeMillis"));
-        return replacesMonitors || readsClock || name.equals(ClassRewriter.VERTX_CLASS) || ClassRewriter.replacesBodiesOf(name)
+        boolean replacesMonitors = text.contains("\4wait")
+                || text.contains("\6notify")
+                || text.contains("\11notifyAll")
+                || (name.startsWith("io/synap/")
+                        && (text.contains("onSpinWait")
+                                || mayLock(ClassFile.of().parse(bytes))));
+        boolean readsClock =
+                text.contains("java/lang/System") && (text.contains("nanoTime") || text.contains("currentTimeMillis"));
+        return replacesMonitors
+                        || readsClock
+                        || name.equals(ClassRewriter.VERTX_CLASS)
+                        || ClassRewriter.replacesBodiesOf(name)
                 ? new ClassRewriter(CLASS_FILES.parse(bytes), replacesMonitors).rewrite(CLASS_FILES)
                 : null;
     }
@@ -105,7 +122,8 @@ public final class SimulationAgent implements ClassFileTransformer {
                 return true;
             }
             // A synchronized block always has an exception handler.
-            if (method.code().orElse(null) instanceof CodeAttribute code && !code.exceptionHandlers().isEmpty()) {
+            if (method.code().orElse(null) instanceof CodeAttribute code
+                    && !code.exceptionHandlers().isEmpty()) {
                 for (byte opcodeOrOperand : code.codeArray()) {
                     if (opcodeOrOperand == MONITORENTER) {
                         return true;

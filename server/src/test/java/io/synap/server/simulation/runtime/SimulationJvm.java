@@ -49,7 +49,8 @@ public final class SimulationJvm {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(OPTIONS);
-        command.addAll(List.of("-Xbootclasspath/a:" + agent, "-javaagent:" + agent, "-cp", System.getProperty("java.class.path")));
+        command.addAll(List.of(
+                "-Xbootclasspath/a:" + agent, "-javaagent:" + agent, "-cp", System.getProperty("java.class.path")));
         return command;
     }
 
@@ -62,7 +63,8 @@ public final class SimulationJvm {
         try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest);
                 DirectoryStream<Path> classes = Files.newDirectoryStream(ownClass.getParent(), "*.class")) {
             for (Path file : classes) {
-                out.putNextEntry(new JarEntry(SimulationJvm.class.getPackageName().replace('.', '/') + "/" + file.getFileName()));
+                out.putNextEntry(new JarEntry(
+                        SimulationJvm.class.getPackageName().replace('.', '/') + "/" + file.getFileName()));
                 Files.copy(file, out);
             }
         }

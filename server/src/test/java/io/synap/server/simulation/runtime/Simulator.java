@@ -35,9 +35,11 @@ public final class Simulator {
     final RandomGenerator jdkRandom;
 
     /** Null while an event runs. */
-    @Nullable SimulatedThread currentThread;
+    @Nullable
+    SimulatedThread currentThread;
 
-    @Nullable SimulatedProcess currentProcess;
+    @Nullable
+    SimulatedProcess currentProcess;
 
     private final long seed;
     private final Trace trace;
@@ -86,7 +88,8 @@ public final class Simulator {
     }
 
     public SimulatedHost addHost(String name, String address) {
-        return new SimulatedHost(this, name, address, random("uptime of " + name).nextLong(HORIZON_NANOS));
+        return new SimulatedHost(
+                this, name, address, random("uptime of " + name).nextLong(HORIZON_NANOS));
     }
 
     public void trace(String source, String message) {
@@ -134,13 +137,17 @@ public final class Simulator {
             running = null;
         }
         if (failure != null) {
-            throw failure instanceof AssertionError violation ? violation : new AssertionError(failure.toString(), failure);
+            throw failure instanceof AssertionError violation
+                    ? violation
+                    : new AssertionError(failure.toString(), failure);
         }
     }
 
     /** Returns the host, the name and the stack trace of each thread. */
     public List<String> describeThreads() {
-        return threadsById.values().stream().map(thread -> thread.process.host() + " " + thread.describe()).toList();
+        return threadsById.values().stream()
+                .map(thread -> thread.process.host() + " " + thread.describe())
+                .toList();
     }
 
     static Simulator running() {
@@ -176,15 +183,19 @@ public final class Simulator {
     }
 
     /** Returns null if the thread has not started or has ended. */
-    @Nullable SimulatedThread find(Thread thread) {
+    @Nullable
+    SimulatedThread find(Thread thread) {
         return threadsById.get(thread.threadId());
     }
 
     List<SimulatedThread> threadsOf(SimulatedProcess process) {
-        return threadsById.values().stream().filter(thread -> thread.process.equals(process)).toList();
+        return threadsById.values().stream()
+                .filter(thread -> thread.process.equals(process))
+                .toList();
     }
 
     long nextSchedulingDelay() {
-        return scheduling.nextLong(1_000, scheduling.nextInt(stallOdds) == 0 ? STALL_NANOS_MAX : schedulingDelayNanosMax);
+        return scheduling.nextLong(
+                1_000, scheduling.nextInt(stallOdds) == 0 ? STALL_NANOS_MAX : schedulingDelayNanosMax);
     }
 }
