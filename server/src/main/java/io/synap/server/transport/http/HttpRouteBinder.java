@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 public final class HttpRouteBinder {
     private final CommandRegistry commands;
     private final List<SubscriptionRoute> subscriptions;
-    private final Map<CommandRoute, RouteHandler> handlers = new IdentityHashMap<>();
+    private final IdentityHashMap<CommandRoute, RouteHandler> handlers = new IdentityHashMap<>();
     private final List<HttpRoute> bound = new ArrayList<>();
 
     public HttpRouteBinder(CommandRegistry commands, List<SubscriptionRoute> subscriptions) {

@@ -13,12 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
 /** Tests the TCP model with simulator events alone, which need no agent. */
 class SimulatedNetworkTest {
-    private static final IntPredicate ALL_PORTS = _ -> true;
 
     private final Simulator simulator = new Simulator(1, new Trace());
     private final SimulatedNetwork network = new SimulatedNetwork(simulator);
@@ -43,14 +41,14 @@ class SimulatedNetworkTest {
     void closedPortAndFirewallRefuseConnections() {
         assertThatThrownBy(this::open).hasMessageContaining("Connection refused");
         listen(server);
-        network.refuse(client.host(), server.host(), ALL_PORTS);
+        network.refuse(client.host(), server.host(), _ -> true);
         assertThatThrownBy(this::open).hasMessageContaining("Connection refused");
     }
 
     @Test
     void handshakeTimesOutInAOneWayPartition() {
         listen(server);
-        network.block(server.host(), client.host(), ALL_PORTS);
+        network.block(server.host(), client.host(), _ -> true);
         assertThatThrownBy(this::open).hasMessageContaining("timed out");
         assertThat(elapsedSeconds()).isEqualTo(127);
     }
@@ -58,7 +56,7 @@ class SimulatedNetworkTest {
     @Test
     void dataOfACrashedSenderArrivesAtTheFirstRetransmissionAfterAPartition() {
         MessageConnection connection = connect();
-        after(8, network.block(client.host(), server.host(), ALL_PORTS)::close);
+        after(8, network.block(client.host(), server.host(), _ -> true)::close);
         connection.send("late");
         client.crash(false);
         assertEvents("late", "closed at server");
@@ -79,7 +77,7 @@ class SimulatedNetworkTest {
     @Test
     void newConnectionOvertakesOneThatWasResetOnOneSide() {
         connect().send("old");
-        SimulatedNetwork.Handle reset = network.resetOneSide(client.host(), server.host(), ALL_PORTS);
+        SimulatedNetwork.Handle reset = network.resetOneSide(client.host(), server.host(), _ -> true);
         open().send("new");
         assertEvents("closed at client", "new");
         reset.close();
@@ -90,11 +88,11 @@ class SimulatedNetworkTest {
     void stallHoldsDataAndResetLosesIt() {
         MessageConnection connection = connect();
         connection.send("held");
-        after(2, network.stallConnections(server.host(), client.host(), ALL_PORTS)::close);
+        after(2, network.stallConnections(server.host(), client.host(), _ -> true)::close);
         assertEvents("held");
         assertThat(elapsedSeconds()).isEqualTo(3);
         connection.send("lost");
-        network.resetConnections(client.host(), server.host(), ALL_PORTS);
+        network.resetConnections(client.host(), server.host(), _ -> true);
         assertEvents("closed at client", "closed at server");
     }
 

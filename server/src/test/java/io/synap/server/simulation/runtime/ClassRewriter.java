@@ -28,6 +28,7 @@ import java.lang.reflect.AccessFlag;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -145,7 +146,8 @@ final class ClassRewriter {
         if (hook != null) {
             callHook(code, "isSimulated").ifThen(simulated -> {
                 int slot = 0;
-                for (ClassDesc parameter : HOOK_TYPES.get(hook).parameterList()) {
+                for (ClassDesc parameter :
+                        Objects.requireNonNull(HOOK_TYPES.get(hook)).parameterList()) {
                     simulated.loadLocal(TypeKind.from(parameter), slot);
                     slot += TypeKind.from(parameter).slotSize();
                 }
