@@ -99,7 +99,9 @@ public final class FaultInjector {
 
     private boolean isWithinRates() {
         double seconds = RATE_CREDIT_SECONDS + simulator.now() / 1e9;
-        return count < FAULTS_PER_SECOND_MAX * seconds && serverStarts < SERVER_STARTS_PER_SECOND_MAX * seconds;
+        // The operator causes starts too, so they only halve the rate of faults.
+        double share = serverStarts < SERVER_STARTS_PER_SECOND_MAX * seconds ? 1 : 0.5;
+        return count < share * FAULTS_PER_SECOND_MAX * seconds;
     }
 
     private void runDirectedFault() throws InterruptedException {

@@ -26,12 +26,7 @@ final class AbandonedWaitWorkload implements Workload {
     public void start() {
         for (int i = 0; i < WAITERS_PER_MEMBER * context.members().size(); i++) {
             int memberIndex = i;
-            context.spawn("waits" + i, () -> {
-                while (!context.isStopping()) {
-                    round(memberIndex);
-                    Thread.sleep(context.random.nextInt(3000));
-                }
-            });
+            context.repeatAtProbes("waits" + i, 4000, () -> round(memberIndex));
         }
     }
 
@@ -58,7 +53,6 @@ final class AbandonedWaitWorkload implements Workload {
         } else if (pop.attempts > 0) {
             // The next round starts meanwhile, so that the member has a wait when the next fault begins.
             context.spawn(key, () -> checkAfterEnd(key, pop));
-            Thread.sleep(1000);
         }
     }
 

@@ -43,7 +43,7 @@ final class LateRequestWorkload implements Workload {
                 .retries(10)));
         for (Configurer configurer : configurers) {
             configurer.startNextQueue();
-            context.repeatAtProbes(configurer.writer.name, configurer::step);
+            context.repeatAtProbes(configurer.writer.name, 12_000, configurer::step);
         }
     }
 

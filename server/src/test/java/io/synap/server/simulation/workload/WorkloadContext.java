@@ -134,12 +134,12 @@ final class WorkloadContext {
         });
     }
 
-    /** Repeats a step at each {@link #signalProbe}, and every few seconds, until the clients stop. */
-    void repeatAtProbes(String name, Step step) {
+    /** Repeats a step at each {@link #signalProbe}, and at least every {@code pauseMillisMax}, until the clients stop. */
+    void repeatAtProbes(String name, int pauseMillisMax, Step step) {
         spawn(name, () -> {
             while (!stopping) {
                 step.run();
-                var _ = nextProbe.await(random.nextInt(12_000), TimeUnit.MILLISECONDS);
+                var _ = nextProbe.await(random.nextInt(pauseMillisMax), TimeUnit.MILLISECONDS);
             }
         });
     }
