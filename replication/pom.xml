@@ -93,6 +93,7 @@
               <skip>false</skip>
               <includes>
                 <include>io/synap/replication/files/Simulated*</include>
+                <include>io/synap/replication/raft/ModelLog*</include>
               </includes>
             </configuration>
           </execution>
