@@ -56,7 +56,13 @@ class ClusterSimulationTest {
     @Test
     @Tag("nightly")
     void replacedVoterBecomesASpareAlthoughNobodyAnswersAtItsRemoval() throws Exception {
-        assertThat(simulate(ReplacedVoterScenario.class, C1_ONLY)).isNotEmpty();
+        assertThat(simulate(ReplacedVoterMain.class, C1_ONLY)).isNotEmpty();
+    }
+
+    @Test
+    @Tag("nightly")
+    void longPollStaysAtAFormerLeaderOnlyWhileThatAnswersHeartbeats() throws Exception {
+        assertThat(simulate(FormerLeaderLossMain.class, C1_ONLY)).isNotEmpty();
     }
 
     private List<String> simulate(String... options) throws IOException, InterruptedException {

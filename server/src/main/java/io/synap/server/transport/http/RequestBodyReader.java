@@ -45,9 +45,8 @@ final class RequestBodyReader {
             this.max = max;
             this.timers = timers;
             this.loop = loop;
-            // Requests that still wait when the server stops are never completed, and the process-wide budget outlives
-            // an
-            // in-process restart.
+            // Requests that still wait when the server stops are never completed, and the process-wide budget
+            // outlives an in-process restart.
             var _ = timers.terminationFuture().addListener(_ -> RequestHeapBudget.GLOBAL.release(used + parsedBytes));
         }
 

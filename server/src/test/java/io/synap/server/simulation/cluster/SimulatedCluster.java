@@ -35,27 +35,23 @@ public final class SimulatedCluster implements AutoCloseable {
     private final long initialRequestBytes = RequestHeapBudget.GLOBAL.reservedBytes();
     private int groupCount;
 
-    /** Creates a cluster without nodes. The given settings replace those that the seed chooses. */
-    public SimulatedCluster(Simulator simulator, SimulatedNetwork network, String... settings) {
+    /** Creates a cluster without nodes. The seed chooses their common settings. */
+    public SimulatedCluster(Simulator simulator, SimulatedNetwork network) {
         this.simulator = simulator;
         this.network = network;
         this.raft = new RaftModel(simulator, network);
-        this.settings = ServerSettings.draw(simulator.random("server settings"))
-                .with("cluster.enabled=true")
-                .with(settings);
+        this.settings = ServerSettings.draw(simulator.random("server settings")).with("cluster.enabled=true");
         simulator.trace("cluster", this.settings.toString());
     }
 
     /** Adds the founding members of the next group, without starting them. */
-    public List<SimulatedNode> addGroup(int size, String... nodeSettings) {
+    public List<SimulatedNode> addGroup(int size) {
         int group = ++groupCount;
         List<SimulatedHost> hosts = IntStream.rangeClosed(1, size)
                 .mapToObj(number -> addHost(group, number))
                 .toList();
         String members = hosts.stream().map(SimulatedNode::raftEntry).collect(Collectors.joining(","));
-        return hosts.stream()
-                .map(host -> install(host, group, members, nodeSettings))
-                .toList();
+        return hosts.stream().map(host -> install(host, group, members)).toList();
     }
 
     /** Adds a node that joins its group when it is started; as a spare with {@code cluster.spare=true}. */
@@ -146,8 +142,7 @@ public final class SimulatedCluster implements AutoCloseable {
         return server != null
                 && leaderData != null
                 && !ClusterWiring.role(server).isEmpty()
-                && (!node.config().cluster().enabled()
-                        || leaderData.featureLevel().allows(FeatureLevel.MAX));
+                && leaderData.featureLevel().allows(FeatureLevel.MAX);
     }
 
     /** Kills all nodes, waits until they have freed their memory, and checks that they leave no reservation to the next run. */

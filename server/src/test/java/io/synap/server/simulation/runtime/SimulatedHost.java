@@ -39,10 +39,6 @@ public final class SimulatedHost {
         return nanoTimeOrigin + elapsedNanos();
     }
 
-    public long wallMillis() {
-        return wallTime().toEpochMilli();
-    }
-
     Instant wallTime() {
         return START.plusNanos(elapsedNanos() + wallClockOffsetNanos);
     }

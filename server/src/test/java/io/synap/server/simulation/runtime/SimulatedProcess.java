@@ -51,17 +51,6 @@ public final class SimulatedProcess {
         return thread;
     }
 
-    /** Runs an action at once with this process' clocks. Threads that it starts belong to this process. It must not block. */
-    public void runInside(Runnable action) {
-        SimulatedProcess caller = simulator.currentProcess;
-        simulator.currentProcess = this;
-        try {
-            action.run();
-        } finally {
-            simulator.currentProcess = caller;
-        }
-    }
-
     /** Stops all threads, as SIGSTOP does. The clocks continue. */
     public void pause() {
         paused = !crashed;

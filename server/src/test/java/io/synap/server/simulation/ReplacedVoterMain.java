@@ -20,13 +20,13 @@ import java.util.concurrent.TimeUnit;
  * A spare replaces an isolated voter. The voter returns just long enough for Ratis to report its removal, and cannot ask for the
  * reason. It must still become a spare later, instead of stopping. Confined to the main thread.
  */
-final class ReplacedVoterScenario {
+final class ReplacedVoterMain {
     private static final int SEEDS = 8;
 
     private final CountDownLatch removalReported = new CountDownLatch(1);
     private final Simulator simulator;
 
-    private ReplacedVoterScenario(long seed) {
+    private ReplacedVoterMain(long seed) {
         simulator = new Simulator(seed, new Trace(this::onTraceLine, false));
     }
 
@@ -35,7 +35,7 @@ final class ReplacedVoterScenario {
         ServerLogAppender.install();
         ConcurrencyProbe.main();
         for (int seed = 0; seed < SEEDS; seed++) {
-            ReplacedVoterScenario scenario = new ReplacedVoterScenario(seed);
+            ReplacedVoterMain scenario = new ReplacedVoterMain(seed);
             scenario.simulator.run(scenario.simulator.addHost("operator", "10.0.0.1"), scenario::run);
         }
         System.exit(0);

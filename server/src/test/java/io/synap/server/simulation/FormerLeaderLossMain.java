@@ -1,54 +1,34 @@
 package io.synap.server.simulation;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.simulation.client.HttpConnection;
+import io.synap.server.simulation.cluster.ServerLogAppender;
 import io.synap.server.simulation.cluster.SimulatedCluster;
 import io.synap.server.simulation.cluster.SimulatedNode;
 import io.synap.server.simulation.network.SimulatedNetwork;
 import io.synap.server.simulation.runtime.SimulatedProcess;
-import io.synap.server.simulation.runtime.SimulationJvm;
 import io.synap.server.simulation.runtime.Simulator;
 import io.synap.server.simulation.runtime.Trace;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** A scripted simulation, in a JVM of its own: a leader transfers its leadership, and later loses power. */
-class FormerLeaderLossTest {
+/** A scripted simulation: a leader transfers its leadership, and later loses power. Confined to the main thread. */
+final class FormerLeaderLossMain {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    @Test
-    @Tag("nightly")
-    void longPollStaysAtAFormerLeaderOnlyWhileThatAnswersHeartbeats(@TempDir Path folder) throws Exception {
-        List<String> command = new ArrayList<>(SimulationJvm.command(folder));
-        command.addAll(SimulatedNetwork.JVM_PROPERTIES);
-        command.addAll(List.of("-XX:TieredStopAtLevel=1", FormerLeaderLossTest.class.getName()));
-        Process jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
-        try {
-            String output = new String(jvm.getInputStream().readAllBytes(), UTF_8);
-            assertThat(jvm.waitFor()).withFailMessage(() -> output).isZero();
-        } finally {
-            jvm.destroyForcibly();
-        }
-    }
+    private FormerLeaderLossMain() {}
 
     static void main() {
+        ServerLogAppender.install();
+        ConcurrencyProbe.main();
         Simulator simulator = new Simulator(1, new Trace(System.out::println, false));
-        try {
-            simulator.run(simulator.addHost("client", "10.0.0.1"), () -> simulate(simulator));
-        } catch (AssertionError violation) {
-            violation.printStackTrace(System.out);
-            System.exit(1);
-        }
+        simulator.run(simulator.addHost("client", "10.0.0.1"), () -> simulate(simulator));
+        System.out.println("passed " + simulator.seed());
         System.exit(0);
     }
 
