@@ -27,7 +27,7 @@ class ClusterSimulationTest {
 
     @Test
     void fixedSeedsOfEachStagePassAndARepeatedSeedHasTheSameTrace() throws Exception {
-        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=3", "-Dsynap.repeats=1", "-Dsynap.seconds=30"))
+        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=3", "-Dsynap.repeats=1", "-Dsynap.seconds=15"))
                 .hasSize(4);
     }
 

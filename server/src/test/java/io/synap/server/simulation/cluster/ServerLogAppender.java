@@ -5,9 +5,13 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
+import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import io.netty.util.IllegalReferenceCountException;
 import io.synap.server.simulation.runtime.SimulatedProcess;
 import java.util.Arrays;
+import java.util.ConcurrentModificationException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** Writes the log of each live simulated process to the trace of its run, under the name of its host. Stateless. */
@@ -55,5 +59,19 @@ public final class ServerLogAppender extends UnsynchronizedAppenderBase<ILogging
             }
         }
         process.simulator().trace(process.host().name(), line.toString().replace('\n', ' '));
+        if (event.getThrowableProxy() instanceof ThrowableProxy logged && isBug(logged.getThrowable())) {
+            process.simulator().fail(new AssertionError(process.host() + " has logged " + line, logged.getThrowable()));
+        }
+    }
+
+    /** An event loop logs the exceptions of its handlers and continues, so they end no thread. */
+    private static boolean isBug(@Nullable Throwable e) {
+        return e instanceof Error
+                || e instanceof NullPointerException
+                || e instanceof ClassCastException
+                || e instanceof IndexOutOfBoundsException
+                || e instanceof ConcurrentModificationException
+                || e instanceof IllegalReferenceCountException
+                || (e != null && isBug(e.getCause()));
     }
 }
