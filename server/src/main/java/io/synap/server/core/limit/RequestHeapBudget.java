@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,16 +40,23 @@ public final class RequestHeapBudget {
     private record Waiter(
             long bytes,
             long heldBytes,
+            EventExecutor timers,
             Executor loop,
             Consumer<@Nullable SynapException> callback,
             AtomicReference<@Nullable Future<?>> timeout) {
-        void complete(@Nullable SynapException refusal) {
-            Future<?> pending = timeout.get();
-            if (pending != null) {
-                // The timer would keep a possibly large request in memory until it expires.
-                pending.cancel(false);
+        /** Schedules the callback; returns false if the event loop has shut down. */
+        boolean complete(@Nullable SynapException refusal) {
+            try {
+                Future<?> pending = timeout.get();
+                if (pending != null) {
+                    // The timer would keep a possibly large request in memory until it expires.
+                    pending.cancel(false);
+                }
+                loop.execute(() -> callback.accept(refusal));
+                return true;
+            } catch (RejectedExecutionException _) {
+                return false;
             }
-            loop.execute(() -> callback.accept(refusal));
         }
     }
 
@@ -108,7 +116,8 @@ public final class RequestHeapBudget {
      * @param heldBytes as for {@link #tryReserveForParsing}
      * @param timers runs the timeout
      * @param loop runs the callback
-     * @param callback receives null when the memory is reserved, or an error after a timeout
+     * @param callback receives null when the memory is reserved, or an error after a timeout. It is not called if the
+     *     event loop shuts down first
      */
     public void await(
             long bytes,
@@ -116,7 +125,7 @@ public final class RequestHeapBudget {
             EventExecutor timers,
             Executor loop,
             Consumer<@Nullable SynapException> callback) {
-        Waiter waiter = new Waiter(bytes, heldBytes, loop, callback, new AtomicReference<>());
+        Waiter waiter = new Waiter(bytes, heldBytes, timers, loop, callback, new AtomicReference<>());
         synchronized (waiters) {
             waiter.timeout().set(timers.schedule(() -> onTimeout(waiter), waitMillisMax, TimeUnit.MILLISECONDS));
             waiters.add(waiter);
@@ -132,7 +141,7 @@ public final class RequestHeapBudget {
             hasWaiters = !waiters.isEmpty();
         }
         if (wasWaiting) {
-            waiter.complete(overloadedError());
+            var _ = waiter.complete(overloadedError());
             // The next request may need less.
             admitWaiters();
         }
@@ -147,11 +156,19 @@ public final class RequestHeapBudget {
 
     private void admitWaiters() {
         synchronized (waiters) {
-            for (Waiter next = waiters.peek();
-                    next != null && tryReserveUpTo(next.bytes(), bytesMax + next.heldBytes());
-                    next = waiters.peek()) {
+            for (Waiter next = waiters.peek(); next != null; next = waiters.peek()) {
+                if (next.timers().isShutdown()) {
+                    // The budget outlives an in-process restart, and this request's timeout will never fire.
+                    waiters.remove();
+                    continue;
+                }
+                if (!tryReserveUpTo(next.bytes(), bytesMax + next.heldBytes())) {
+                    break;
+                }
                 waiters.remove();
-                next.complete(null);
+                if (!next.complete(null)) {
+                    reservedBytes.addAndGet(-next.bytes());
+                }
             }
             hasWaiters = !waiters.isEmpty();
         }

@@ -8,7 +8,9 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -73,6 +75,32 @@ class RequestHeapBudgetTest {
         assertThat(heapBudget.tryReserve(10 * MIB)).isTrue();
         assertThat(heapBudget.tryReserveForParsing(95 * MIB, 0)).isFalse();
         assertThat(heapBudget.tryReserveForParsing(95 * MIB, 10 * MIB)).isTrue();
+    }
+
+    @Test
+    void requestOfATerminatedEventLoopDoesNotBlockLaterRequests() {
+        RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
+        EventExecutor loop = new DefaultEventExecutor();
+        List<String> admitted = new ArrayList<>();
+        assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
+        heapBudget.await(50 * MIB, 0, loop, loop, refusal -> admitted.add("first " + refusal));
+        var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
+        heapBudget.await(5 * MIB, 0, TIMERS, Runnable::run, refusal -> admitted.add("second " + refusal));
+        assertThat(admitted).containsExactly("second null");
+        heapBudget.release(95 * MIB);
+        assertThat(heapBudget.reservedBytes()).isZero();
+    }
+
+    @Test
+    void reservationIsUndoneIfTheEventLoopRejectsTheCallback() {
+        RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
+        Executor rejecting = _ -> {
+            throw new RejectedExecutionException();
+        };
+        assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
+        heapBudget.await(50 * MIB, 0, TIMERS, rejecting, _ -> {});
+        heapBudget.release(90 * MIB);
+        assertThat(heapBudget.reservedBytes()).isZero();
     }
 
     /** A timer that runs on would keep the request in the heap. */
