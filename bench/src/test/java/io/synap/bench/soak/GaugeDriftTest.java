@@ -27,7 +27,7 @@ class GaugeDriftTest {
     }
 
     @Test
-    void fileCountGrowingWithEverySampleIsALeak() {
+    void fileCountGrowingWithEverySampleIsReportedAsALeak() {
         assertThat(grows(LeakGauge.FILES, i -> 80 + i)).isTrue();
     }
 

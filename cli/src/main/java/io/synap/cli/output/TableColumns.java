@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * The columns of a table of objects: a header for each, and the member that it shows. As JSON the whole objects are
- * printed. Immutable after construction.
+ * printed. Adding a column modifies this object, so threads may share it only after the last column is added.
  */
 public final class TableColumns {
     private record Column(String header, String member, UnaryOperator<Value> shown) {}

@@ -32,9 +32,10 @@ final class RedisImportCheckpoint {
 
     public String position = "";
 
-    /** The last key that was imported. If the server does not have it, the server has lost its data or is another one. */
+    /** The Redis database number of {@link #lastKey}. */
     public long lastDatabase;
 
+    /** The last key that was imported. If the server does not have it, the server has lost its data or is another one. */
     public byte[] lastKey = {};
 
     public long read;

@@ -16,6 +16,9 @@ import java.util.function.LongConsumer;
  * <p>The fields of a <em>sealed</em> event are in a history file on disk, so only its header and file reference are
  * retained. A <em>reseal</em> rewrites such a file to erase the fields of removed events. A retained event is
  * <em>isolated</em> once a reseal has left only dead letters in its file, so that no further reseal is due.
+ *
+ * <p>Events are passed as native memory addresses. {@code beforeChange} is the copy-on-write barrier: it lets a running
+ * snapshot save a chunk or a file's metadata before that is modified.
  */
 final class RetainedDeadLetterEvents {
     /** The offset of the id's sequence number in an event's header. */
@@ -47,7 +50,7 @@ final class RetainedDeadLetterEvents {
         return byOffset.isEmpty();
     }
 
-    /** The event with this offset; 0 if there is none. */
+    /** Returns the address of the event with this offset; 0 if there is none. */
     long find(long offset) {
         Map.Entry<Long, StreamEventChunk> entry = byOffset.floorEntry(offset);
         return entry == null ? 0 : entry.getValue().find(offset);
@@ -79,63 +82,66 @@ final class RetainedDeadLetterEvents {
     }
 
     /** Copies an event that the room is about to remove. The calls must be in the order of offsets. */
-    void retain(long event) {
-        // Clear the flags that mark an event as indexed, because the correlation and compaction indexes never contain
-        // the copy.
-        int flags = StoredStreamEvent.flags(event) & ~(StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
-        boolean large = StoredStreamEvent.isLarge(event);
+    void retain(long eventAddress) {
+        // CAUSAL (has a correlation or causation id) and KEYED (has a key field) mark an event as part of the
+        // correlation and compaction indexes. Clear both, because those indexes never contain the copy.
+        int flags = StoredStreamEvent.flags(eventAddress) & ~(StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
+        boolean large = StoredStreamEvent.isLarge(eventAddress);
         int headerBytes = StoredStreamEvent.headerLength(flags);
         int length = headerBytes
-                + StoredStreamEvent.length(event)
-                - StoredStreamEvent.headerLength(StoredStreamEvent.flags(event));
-        long offset = StoredStreamEvent.offset(event);
-        long idMillis = StoredStreamEvent.idMillis(event);
+                + StoredStreamEvent.length(eventAddress)
+                - StoredStreamEvent.headerLength(StoredStreamEvent.flags(eventAddress));
+        long offset = StoredStreamEvent.offset(eventAddress);
+        long idMillis = StoredStreamEvent.idMillis(eventAddress);
         StreamEventChunk chunk = writableChunkFor(offset, idMillis, length, large);
-        long copy = chunk.reserve(chunkAllocator.slab(), length, offset, idMillis);
-        RawMemory.putByte(copy + EVENT_FLAGS_OFFSET, (byte) flags);
-        RawMemory.putByte(copy + FIELD_COUNT_OFFSET, RawMemory.getByte(event + FIELD_COUNT_OFFSET));
-        // Copy the rest of the header, from the id's sequence number at byte 12 on.
-        RawMemory.copy(event + ID_NUMBER_OFFSET, copy + ID_NUMBER_OFFSET, headerBytes - 12L);
+        long copyAddress = chunk.reserve(chunkAllocator.slab(), length, offset, idMillis);
+        RawMemory.putByte(copyAddress + EVENT_FLAGS_OFFSET, (byte) flags);
+        RawMemory.putByte(copyAddress + FIELD_COUNT_OFFSET, RawMemory.getByte(eventAddress + FIELD_COUNT_OFFSET));
+        // Copy the rest of the header, from the id's sequence number on.
+        RawMemory.copy(
+                eventAddress + ID_NUMBER_OFFSET, copyAddress + ID_NUMBER_OFFSET, (long) headerBytes - ID_NUMBER_OFFSET);
         if (large) {
-            RawMemory.putLong(copy + headerBytes, chunkAllocator.copyOfLarge(StoredStreamEvent.largeValue(event)));
+            RawMemory.putLong(
+                    copyAddress + headerBytes, chunkAllocator.copyOfLarge(StoredStreamEvent.largeValue(eventAddress)));
         } else {
-            RawMemory.copy(StoredStreamEvent.body(event), copy + headerBytes, length - headerBytes);
+            RawMemory.copy(StoredStreamEvent.body(eventAddress), copyAddress + headerBytes, length - headerBytes);
         }
-        chunk.commit(copy);
-        usedBytesListener.accept(chunk.bytesOf(copy));
-        retainFile(copy);
+        chunk.commit(copyAddress);
+        usedBytesListener.accept(chunk.bytesOf(copyAddress));
+        retainFile(copyAddress);
     }
 
     /** Adds a reference to a sealed event's history file, and makes the room a candidate for a reseal. */
-    private void retainFile(long event) {
-        if (StoredStreamEvent.isSealed(event)) {
+    private void retainFile(long eventAddress) {
+        if (StoredStreamEvent.isSealed(eventAddress)) {
             ShardHistoryFileTable files = room.store().historyFiles;
-            files.references.retain(SealedEventReference.fileId(event), SealedEventReference.contentLength(event));
+            files.references.retain(
+                    SealedEventReference.fileId(eventAddress), SealedEventReference.contentLength(eventAddress));
             files.candidates.markResealable(room);
-            isolatedBelow = Math.min(isolatedBelow, StoredStreamEvent.offset(event));
+            isolatedBelow = Math.min(isolatedBelow, StoredStreamEvent.offset(eventAddress));
         }
     }
 
-    private void releaseFile(long event) {
-        if (StoredStreamEvent.isSealed(event)) {
-            room.store().historyFiles.references.release(SealedEventReference.fileId(event));
+    private void releaseFile(long eventAddress) {
+        if (StoredStreamEvent.isSealed(eventAddress)) {
+            room.store().historyFiles.references.release(SealedEventReference.fileId(eventAddress));
         }
     }
 
-    /** Returns the first sealed event that is not isolated, or 0. */
+    /** Returns the address of the first sealed event that is not isolated, or 0. */
     long firstNotIsolated() {
         for (long offset = ceiling(isolatedBelow); offset >= 0; offset = ceiling(isolatedBelow)) {
-            long event = find(offset);
-            if (StoredStreamEvent.isSealed(event)
-                    && SealedEventReference.index(event) != SealedEventReference.ISOLATED) {
-                return event;
+            long eventAddress = find(offset);
+            if (StoredStreamEvent.isSealed(eventAddress)
+                    && SealedEventReference.index(eventAddress) != SealedEventReference.ISOLATED) {
+                return eventAddress;
             }
             isolatedBelow = offset + 1;
         }
         return 0;
     }
 
-    /** Returns the consecutive events around an offset that refer to this history file. */
+    /** Returns the addresses of the consecutive events around an offset that refer to this history file. */
     List<Long> eventsSealedIn(HistoryFileId fileId, long aroundOffset) {
         long from = aroundOffset;
         while (refersTo(fileId, offsetBefore(from))) {
@@ -150,10 +156,10 @@ final class RetainedDeadLetterEvents {
 
     /** Whether the retained event at this offset is sealed in the given file; false for offset -1. */
     private boolean refersTo(HistoryFileId fileId, long offset) {
-        long event = offset < 0 ? 0 : find(offset);
-        return event != 0
-                && StoredStreamEvent.isSealed(event)
-                && SealedEventReference.fileId(event).equals(fileId);
+        long eventAddress = offset < 0 ? 0 : find(offset);
+        return eventAddress != 0
+                && StoredStreamEvent.isSealed(eventAddress)
+                && SealedEventReference.fileId(eventAddress).equals(fileId);
     }
 
     /**
@@ -187,13 +193,15 @@ final class RetainedDeadLetterEvents {
      * @param isolated whether that file contains only these events
      */
     void repointToFile(List<Long> events, HistoryFileId fileId, boolean isolated) {
-        for (long event : events) {
+        for (long eventAddress : events) {
             chunkAllocator.units.beforeChange(
-                    byOffset.floorEntry(StoredStreamEvent.offset(event)).getValue());
-            releaseFile(event);
+                    byOffset.floorEntry(StoredStreamEvent.offset(eventAddress)).getValue());
+            releaseFile(eventAddress);
             SealedEventReference.moveTo(
-                    event, fileId, isolated ? SealedEventReference.ISOLATED : SealedEventReference.index(event));
-            retainFile(event);
+                    eventAddress,
+                    fileId,
+                    isolated ? SealedEventReference.ISOLATED : SealedEventReference.index(eventAddress));
+            retainFile(eventAddress);
         }
     }
 
@@ -229,9 +237,9 @@ final class RetainedDeadLetterEvents {
 
     /** Removes an event, which must exist. */
     void remove(long offset) {
-        long event = find(offset);
-        if (StoredStreamEvent.isSealed(event)) {
-            scheduleErasure(offset, SealedEventReference.fileId(event));
+        long eventAddress = find(offset);
+        if (StoredStreamEvent.isSealed(eventAddress)) {
+            scheduleErasure(offset, SealedEventReference.fileId(eventAddress));
         }
         StreamEventChunk chunk = byOffset.floorEntry(offset).getValue();
         if (chunk.count() == 1) {
@@ -241,9 +249,9 @@ final class RetainedDeadLetterEvents {
         }
         chunkAllocator.units.beforeChange(chunk);
         int index = chunk.ceilingIndex(offset);
-        usedBytesListener.accept(-chunk.bytesOf(event));
-        releaseFile(event);
-        chunkAllocator.releaseEvent(chunk, event, null);
+        usedBytesListener.accept(-chunk.bytesOf(eventAddress));
+        releaseFile(eventAddress);
+        chunkAllocator.releaseEvent(chunk, eventAddress, null);
         chunk.remove(chunkAllocator.slab(), index);
     }
 

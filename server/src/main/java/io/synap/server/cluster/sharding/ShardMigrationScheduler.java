@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * Runs the outgoing shard migrations one at a time, on the leader. Thread-safe.
  *
  * <p>A shard's placement is its state in this group: {@code SERVED}, {@code ARRIVING}, {@code AWAY} (owned by another
- * group), or {@code LEAVING} (in a cutover, which must be completed). Its migration count ({@code moves}) is the
- * ownership epoch. A superseded shard is a stale copy that is kept but not served.
+ * group), or {@code LEAVING} (in a cutover, which must be completed). Its ownership epoch rises with each migration
+ * or takeover, and the higher epoch wins. A superseded shard is a stale copy that is kept but not served.
  */
 final class ShardMigrationScheduler {
 
@@ -64,8 +64,8 @@ final class ShardMigrationScheduler {
     }
 
     /**
-     * Starts a migration unless it is already running, and waits briefly for it. Responds with the shard's migration
-     * count once the target owns the shard, otherwise with {@link #IN_PROGRESS}.
+     * Starts a migration unless it is already running, and waits briefly for it. Responds with the shard's ownership
+     * epoch once the target owns the shard, otherwise with {@link #IN_PROGRESS}.
      */
     long move(MoveShardRequest request) throws IOException, InterruptedException {
         int shard = request.shard();

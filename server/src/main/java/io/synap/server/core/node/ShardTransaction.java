@@ -24,11 +24,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one transaction between {@link ShardAccessor#begin} and {@link ShardAccessor#commit}. MULTI, scripts and
- * multi-key commands use it. The object is reused, and is confined to one thread at a time; a paused script can move it
+ * multi-key commands use it. The object is reused, and is confined to one thread at a time; a pause can move it
  * to another thread.
  *
- * <p>Isolation comes from {@link ShardTransactionLocks}, which holds every shard until the commit. Operations are
- * applied immediately and collected in one log record, so recovery and replicas see all of them or none.
+ * <p>Isolation comes from {@link ShardTransactionLocks}, which keeps each shard that it has locked until the commit.
+ * Operations are applied immediately and collected in one log record, so recovery and replicas see all of them or none.
+ *
+ * <p>A script is <em>suspended</em> when it yields its thread. Its transaction is then <em>paused</em>: {@link
+ * ShardAccessor#pause} detaches it from the thread, and its shards stay locked.
  *
  * <p>There is no rollback. Three rules limit the harm of a refusal in the middle:
  *
@@ -52,11 +55,11 @@ public final class ShardTransaction {
             "the command could remove events whose read was refused (pending_max, memory.max);"
                     + " acknowledge pending events first";
 
-    /**
-     * The allowed overshoot of a limit by a transaction that has written: the number of extra rooms or groups, and of
-     * commands that start above the size limit.
-     */
-    private static final int OVERSHOOT_MAX = 16;
+    /** The number of rooms or groups that a transaction may create above their limits once it has written. */
+    private static final int COUNT_OVERSHOOT_MAX = 16;
+
+    /** The number of commands that add data and may start above the {@link TransactionSizeLimit}. */
+    private static final int COMMANDS_ABOVE_LIMIT_MAX = 16;
 
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
     private static final int OPERATION_OVERHEAD_BYTES = 64;
@@ -114,20 +117,23 @@ public final class ShardTransaction {
     private @Nullable SynapException writeBlockingError;
 
     /** Whether {@link #writeBlockingError} comes from an earlier step, so that this step may not write. */
-    private boolean refusesWrites;
+    private boolean isBlockedByEarlierStep;
 
-    /** The error of a script's read that Redis would have served; null if there was none. */
-    private @Nullable SynapException failedScriptRead;
+    /**
+     * The error of a script's read that Redis would have served; null if there was none. Unlike {@link
+     * #writeBlockingError}, it already applies to the current step, through {@link #ensureNoFailedScriptRead}.
+     */
+    private @Nullable SynapException scriptReadError;
 
     /**
      * The error of a queue receive or consumer group read that hit a capacity limit; null if there was none. While it
      * is set, messages and events may not be removed.
      */
-    private @Nullable SynapException refusedReceive;
+    private @Nullable SynapException removalBlockingError;
 
     /**
      * The rooms (streams) in which a consumer group read was refused for capacity. This transaction may not remove
-     * their events.
+     * their events. This also covers reads that skip a group without setting {@link #removalBlockingError}.
      */
     final Set<Bytes> roomsWithRefusedRead = new HashSet<>();
 
@@ -140,15 +146,15 @@ public final class ShardTransaction {
     /** The number of commands that were admitted above the {@link TransactionSizeLimit}. */
     private int commandsAboveLimit;
 
-    /** Whether a long script may pause this transaction, see {@link #setSuspensionAllowed}. */
+    /** Whether a script in an idempotency session may be suspended, see {@link #setSuspensionAllowed}. */
     private boolean allowsSuspension;
 
-    /** Stores a paused script's reply in its idempotency session and commits; null unless such a script was paused. */
+    /** Stores a suspended script's reply in its idempotency session and commits; null without such a script. */
     @Nullable
     Consumer<byte[]> onSuspendedScriptEnd;
 
     private boolean hasExternalEffects;
-    // The start of the caller's native memory whose operations are logged without a copy, see {@link #borrow}.
+    // The native memory whose operations are logged without a copy, see {@link #setZeroCopyRange}.
     private long zeroCopyStart;
     private long zeroCopyEnd;
 
@@ -172,14 +178,14 @@ public final class ShardTransaction {
      * @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if the command may not write
      */
     void admitWriteCommand(TransactionSizeLimit limit, boolean addsData) {
-        if (refusesWrites && writeBlockingError != null) {
+        if (isBlockedByEarlierStep && writeBlockingError != null) {
             throw writeBlockingError;
         }
         long bytes = record.bytes() + (long) OPERATION_OVERHEAD_BYTES * record.count();
         if (addsData
                 && bytes > limit.bytesMax()
                 && bytes <= 2 * limit.bytesMax()
-                && commandsAboveLimit < OVERSHOOT_MAX) {
+                && commandsAboveLimit < COMMANDS_ABOVE_LIMIT_MAX) {
             commandsAboveLimit++;
             return;
         }
@@ -282,7 +288,7 @@ public final class ShardTransaction {
      * Returns by how many the transaction may exceed the room and group count limits, so that it does not stop halfway.
      */
     public int allowedCountOvershoot() {
-        return hasWritten() ? OVERSHOOT_MAX : 0;
+        return hasWritten() ? COUNT_OVERSHOOT_MAX : 0;
     }
 
     /**
@@ -296,7 +302,7 @@ public final class ShardTransaction {
     /** Begins a command of EXEC or {@code transaction.run}, which runs even if an earlier command has failed. */
     public void beginStep() {
         continuesAfterErrors = true;
-        refusesWrites = writeBlockingError != null;
+        isBlockedByEarlierStep = writeBlockingError != null;
         beginCommand();
     }
 
@@ -324,8 +330,8 @@ public final class ShardTransaction {
     }
 
     /**
-     * Sets whether a script may pause this transaction. That is allowed if the script is the only command of an {@link
-     * IdempotentRequestExecutor} request.
+     * Sets whether a script may be suspended inside this enclosing transaction. That is allowed if the script is the
+     * only command of an {@link IdempotentRequestExecutor} request.
      */
     public void setSuspensionAllowed(boolean allows) {
         allowsSuspension = allows;
@@ -356,11 +362,11 @@ public final class ShardTransaction {
         if (blocksLaterWrites(error, isReceive)) {
             // Keep only the first error. A removal that failed because of an earlier refused receive does not block
             // other writes.
-            if (continuesAfterErrors && writeBlockingError == null && !error.equals(refusedReceive)) {
+            if (continuesAfterErrors && writeBlockingError == null && !error.equals(removalBlockingError)) {
                 writeBlockingError = asPlainException(error);
             }
         } else if (depth > 0 && dryRun == null && error.code().isCapacityRefusal()) {
-            refusedReceive = asPlainException(error);
+            removalBlockingError = asPlainException(error);
         }
     }
 
@@ -369,14 +375,14 @@ public final class ShardTransaction {
      * same error.
      */
     public void noteFailedScriptRead(SynapException error) {
-        failedScriptRead = asPlainException(error);
-        writeBlockingError = writeBlockingError == null ? failedScriptRead : writeBlockingError;
+        scriptReadError = asPlainException(error);
+        writeBlockingError = writeBlockingError == null ? scriptReadError : writeBlockingError;
     }
 
     /** @throws SynapException the error of {@link #noteFailedScriptRead} */
     public void ensureNoFailedScriptRead() {
-        if (failedScriptRead != null) {
-            throw failedScriptRead;
+        if (scriptReadError != null) {
+            throw scriptReadError;
         }
     }
 
@@ -413,7 +419,7 @@ public final class ShardTransaction {
      * @throws SynapException the error of that receive, if the operation is such a removal
      */
     void ensureUndeliveredNotRemoved(long operation) {
-        if (refusedReceive == null && roomsWithRefusedRead.isEmpty()) {
+        if (removalBlockingError == null && roomsWithRefusedRead.isEmpty()) {
             return;
         }
         byte type = EncodedOperation.type(operation);
@@ -425,13 +431,13 @@ public final class ShardTransaction {
                 || type == OperationType.QUEUE_DELETE) {
             // A read of several rooms silently skips a consumer group that has too many pending entries. No error was
             // recorded then, so create it here.
-            if (refusedReceive == null
+            if (removalBlockingError == null
                     && roomsWithRefusedRead.contains(Bytes.of(RawMemory.toArray(
                             EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation))))) {
-                refusedReceive = new SynapException(ErrorCode.LIMIT_REACHED, UNDELIVERED_EVENTS_MESSAGE);
+                removalBlockingError = new SynapException(ErrorCode.LIMIT_REACHED, UNDELIVERED_EVENTS_MESSAGE);
             }
-            if (refusedReceive != null) {
-                throw refusedReceive;
+            if (removalBlockingError != null) {
+                throw removalBlockingError;
             }
         }
     }
@@ -498,9 +504,9 @@ public final class ShardTransaction {
         historyWaitNanos = 0;
         continuesAfterErrors = false;
         writeBlockingError = null;
-        failedScriptRead = null;
-        refusedReceive = null;
-        refusesWrites = false;
+        scriptReadError = null;
+        removalBlockingError = null;
+        isBlockedByEarlierStep = false;
         roomsWithRefusedRead.clear();
         hasEarlierCommandWritten = false;
         commandsAboveLimit = 0;

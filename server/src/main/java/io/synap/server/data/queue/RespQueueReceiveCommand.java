@@ -42,7 +42,7 @@ final class RespQueueReceiveCommand {
     /** Maximum size of one step's operation in the log, including the queue and consumer names. */
     private static final int STEP_LOG_BYTES = 4096;
 
-    // The COUNT option. {@link #parse} sets this field and the following ones for the current command.
+    // The COUNT option. {@link #parseOptions} sets this field and the following ones for the current command.
     private int messagesMax;
     private long leaseMillis;
     private long waitMillis;

@@ -53,7 +53,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hosts the extensions of a server: log analysis, API monitoring, alerting and jobs. Extensions keep their state in
- * rooms of one shard, which they access through an in-process client.
+ * rooms of one shard, which they access through an in-process client. A <em>project</em> is a tenant's
+ * namespace for logs; the thread pools are shared fairly between projects.
  *
  * <p>The {@link ExtensionRuntime} is created lazily: by the first command, or when the node has extension data. Its
  * background work runs only while the node is the primary or leader and serves that shard. A follower with extension
@@ -75,10 +76,12 @@ public final class ExtensionHost implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExtensionHost.class);
     private static final Duration HANDLER_STOP_TIMEOUT = Duration.ofSeconds(1);
-    private static final Duration WORKER_STOP_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration RUNTIME_STOP_TIMEOUT = Duration.ofSeconds(3);
 
     private final DataNode node;
+    /** The setting {@code logs.enabled}, which switches all extensions, not only log analysis. */
     private final boolean enabled;
+
     private final ExtensionContext dependencies;
     private final long heapBytesMax;
     private final Supplier<ServerMetricSource> serverMetrics;
@@ -105,8 +108,11 @@ public final class ExtensionHost implements AutoCloseable {
 
     private volatile boolean closed;
 
-    /** Set once this node has been a follower with extension data; never cleared. */
-    private volatile boolean isStandby;
+    /**
+     * Set once this node has been a follower with extension data. It stays set after a promotion, so that every later
+     * role change keeps the search index running.
+     */
+    private volatile boolean hasEnteredStandby;
 
     private volatile AuditLog audit = AuditLog.NONE;
 
@@ -155,12 +161,12 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /**
-     * Starts the search index on a follower that has projects, so that the index is current when the member becomes the
-     * leader. An event loop calls this periodically.
+     * Starts the search index on a follower that has extension data, so that the index is current when the member
+     * becomes the leader. An event loop calls this periodically.
      */
     public void enterStandbyIfFollower() {
-        if (enabled && !closed && !isStandby && node.role() == ReplicationRole.REPLICA && hasExtensionData()) {
-            isStandby = true;
+        if (enabled && !closed && !hasEnteredStandby && node.role() == ReplicationRole.REPLICA && hasExtensionData()) {
+            hasEnteredStandby = true;
             onRoleChange();
         }
     }
@@ -175,9 +181,9 @@ public final class ExtensionHost implements AutoCloseable {
 
     private synchronized void reconcileWithRetry() {
         try {
-            if (!closed && (runtime != null || isStandby || (isWritable() && hasExtensionData()))) {
+            if (!closed && (runtime != null || hasEnteredStandby || (isWritable() && hasExtensionData()))) {
                 ExtensionRuntime current = reconcileRuntime();
-                if (isStandby) {
+                if (hasEnteredStandby) {
                     current.standBy();
                 }
             }
@@ -313,7 +319,8 @@ public final class ExtensionHost implements AutoCloseable {
 
     /** Runs a query in the read pool. */
     <T> CompletableFuture<T> submitQuery(Function<LogProjectStore, T> query) {
-        // The command only selects the pool. All such queries share the pseudo project "*" in its fair queue.
+        // LIST_METRICS is not executed; it only selects the read pool.
+        // All such queries share the pseudo project "*" in its fair queue.
         return pools.run(
                 RequestMetricDescriptors.LIST_METRICS,
                 "*",
@@ -347,8 +354,8 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /**
-     * Stops the extensions. All acknowledged data is already in the rooms; the worker gets a grace period to store its
-     * results.
+     * Stops the extensions. All acknowledged data is already in the rooms; background work gets a grace period to
+     * store its results.
      */
     @Override
     public void close() {
@@ -362,14 +369,14 @@ public final class ExtensionHost implements AutoCloseable {
         pools.close(HANDLER_STOP_TIMEOUT);
         lifecycleExecutor.execute(this::closeRuntime);
         lifecycleExecutor.shutdown();
-        // Without a quorum or a working disk, the worker's calls would block until their deadline. Closing the client
+        // Without a quorum or a working disk, background calls would block until their deadline. Closing the client
         // aborts them.
-        boolean terminated = ExtensionThreadPools.awaitTermination(lifecycleExecutor, WORKER_STOP_TIMEOUT);
+        boolean terminated = ExtensionThreadPools.awaitTermination(lifecycleExecutor, RUNTIME_STOP_TIMEOUT);
         SynapClient runtimeClient = client;
         if (runtimeClient != null) {
             runtimeClient.close();
         }
-        if (!terminated && !ExtensionThreadPools.awaitTermination(lifecycleExecutor, WORKER_STOP_TIMEOUT)) {
+        if (!terminated && !ExtensionThreadPools.awaitTermination(lifecycleExecutor, RUNTIME_STOP_TIMEOUT)) {
             LOG.warn("log analysis has not stopped in time");
         }
     }

@@ -85,7 +85,7 @@ public final class HttpServerExchange extends PendingReply {
 
     private ClientIdentity identity;
 
-    // The encoder of the response body: the event loop's shared one, or a private one after {@link #detach}.
+    // The encoder of the response body: the loop's shared one, or a private one after {@link #detachOutput}.
     private JsonResultEncoder out;
     private int status = 200;
     private CharSequence contentType = HeaderNames.JSON;

@@ -10,14 +10,14 @@ class KeyHistoryTest {
     private final KeyHistory history = new KeyHistory(List.of("k"));
 
     @Test
-    void readMayMissOnlyAConcurrentWrite() {
+    void checkerAcceptsAStaleReadOnlyDuringAConcurrentWrite() {
         succeeded(KeyOperation.set("k", "1"), 1, 4, "OK");
         succeeded(KeyOperation.get("k"), 2, 3, null);
         assertRejects(KeyOperation.get("k"), null);
     }
 
     @Test
-    void unknownWriteTakesEffectLateButOnlyOnce() {
+    void checkerAcceptsAnUnknownWriteAppliedLateButRejectsItAppliedTwice() {
         unknown(KeyOperation.increment("k"), 1);
         succeeded(KeyOperation.get("k"), 2, 3, null);
         succeeded(KeyOperation.get("k"), 4, 5, "1");
@@ -25,40 +25,40 @@ class KeyHistoryTest {
     }
 
     @Test
-    void failedWriteHasNoEffect() {
+    void checkerRejectsAReadOfAFailedWrite() {
         unknown(KeyOperation.set("k", "1"), 1).fail(2);
         assertRejects(KeyOperation.get("k"), "1");
     }
 
     @Test
-    void fencedWriteHasNoLaterEffect() {
+    void checkerRejectsAWriteAppliedAfterItWasFenced() {
         unknown(KeyOperation.set("k", "1"), 1).end = 2;
         succeeded(KeyOperation.get("k"), 3, 4, null);
         assertRejects(KeyOperation.get("k"), "1");
     }
 
     @Test
-    void deleteOfAMissingKeyDoesNotRemoveALaterValue() {
+    void checkerRejectsAValueLostToAnEarlierDeleteOfAMissingKey() {
         succeeded(KeyOperation.delete("k"), 1, 2, 0L);
         succeeded(KeyOperation.set("k", "1"), 3, 4, "OK");
         assertRejects(KeyOperation.get("k"), null);
     }
 
     @Test
-    void failedConditionIsARead() {
+    void checkerRejectsAFailedCompareAndSetWhoseConditionHeld() {
         succeeded(KeyOperation.set("k", "1"), 1, 2, "OK");
         assertRejects(KeyOperation.compareAndSet("k", "1", "2"), null);
     }
 
     @Test
-    void pipelineKeepsItsOrder() {
+    void checkerRejectsAReorderedPipeline() {
         Request first = succeeded(KeyOperation.set("k", "1"), 1, 3, "OK");
         succeeded(KeyOperation.set("k", "2"), 2, 4, "OK").predecessor = first;
         assertRejects(KeyOperation.get("k"), "1");
     }
 
     @Test
-    void unknownPopExplainsOnlyOneLostItem() {
+    void checkerAcceptsOnlyOneLostItemPerUnknownPop() {
         unknown(KeyOperation.blockingPop("k", 1), 1);
         succeeded(KeyOperation.push("k", "a"), 2, 3, 1L);
         succeeded(KeyOperation.push("k", "b"), 4, 5, 1L);
@@ -66,14 +66,14 @@ class KeyHistoryTest {
     }
 
     @Test
-    void itemIsPoppedOnce() {
+    void checkerRejectsAnItemPoppedTwice() {
         succeeded(KeyOperation.push("k", "a"), 1, 2, 1L);
         succeeded(KeyOperation.pop("k"), 3, 4, "a");
         assertRejects(KeyOperation.blockingPop("k", 1), "a");
     }
 
     @Test
-    void partialTransactionIsRejected() {
+    void checkerRejectsAPartialTransaction() {
         succeeded(KeyOperation.setBoth("k", "l", "1"), 1, 2, "OK");
         unknown(KeyOperation.swapBoth("k", "l", "2", false), 3);
         assertRejects(KeyOperation.getBoth("k", "l"), List.of("2", "1"));

@@ -9,7 +9,7 @@ class LedgerTest {
     private final EventLedger room = new EventLedger("orders");
 
     @Test
-    void messageIsRedeliveredOnlyUntilItsAcknowledgement() {
+    void checkerAcceptsARedeliveryOnlyBeforeTheAcknowledgement() {
         queue.addPublish("a", succeeded());
         deliver("a", "1-1");
         queue.addAck(deliver("a", "1-2"), succeeded());
@@ -18,7 +18,7 @@ class LedgerTest {
     }
 
     @Test
-    void onlyAConfirmedMessageCanBeLost() {
+    void checkerRejectsAMissingMessageOnlyIfItsPublishWasConfirmed() {
         queue.addPublish("a", pending());
         queue.checkDrained();
         queue.addPublish("b", succeeded());
@@ -26,14 +26,14 @@ class LedgerTest {
     }
 
     @Test
-    void duplicatedAndInventedMessagesAreRejected() {
+    void checkerRejectsDuplicatedAndNeverPublishedMessages() {
         queue.addPublish("a", succeeded());
         assertThatThrownBy(() -> deliver("a", "2-1")).hasMessageContaining("stored twice");
         assertThatThrownBy(() -> deliver("b", "3-1")).hasMessageContaining("never published");
     }
 
     @Test
-    void gapIsFoundWhicheverSideIsObservedFirst() {
+    void checkerRejectsAGapWhetherTheSkippedEventIsObservedBeforeOrAfterIt() {
         room.addWrite("a", pending());
         room.observeSuccession("early", 0, 2);
         assertThatThrownBy(() -> room.observe("writer", 1, "a")).hasMessageContaining("early has missed 1");
@@ -41,7 +41,7 @@ class LedgerTest {
     }
 
     @Test
-    void replacedRepeatedAndStaleEventsAreRejected() {
+    void checkerRejectsReplacedRepeatedAndStaleEvents() {
         room.addWrite("a", pending());
         room.addWrite("b", pending());
         room.observe("writer", 0, "a");

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param explanation describes the threshold and its derivation
  * @param recordId an example record, or for a silence a preceding record; null from {@link RecentAnomalyDetector}
  * @param level the highest log level of the pattern or source
+ * @param source the id of the log source, such as an uploaded file; null if there is no single source
  * @param relatedPatternIds up to 100 other patterns with the same anomaly at the same time
  * @param change null unless the finding belongs to an incident
  */
@@ -38,9 +39,11 @@ public record AnomalyFinding(
     /**
      * The incident details of a finding.
      *
-     * @param incident the incident's rank; 1 is the largest
+     * @param incident the incident's rank in this result, not a stable id; 1 is the largest
      * @param beganMs the start of the incident
      * @param resolutionMs the precision of the finding's start time
+     * @param service the name of the application that logged the records, which may come from several sources
+     * @param origin the exception's innermost stack frame outside libraries; null without a stack trace
      * @param evidence an excerpt of the first record; for a silence, of the last record or empty
      * @param precededBy rare records that the service logged just before the change
      */
@@ -57,16 +60,34 @@ public record AnomalyFinding(
             String evidence,
             List<String> precededBy) {}
 
-    /** An anomaly type. */
+    /** An anomaly type, which determines the unit of the observed, expected and threshold values. */
     public enum Kind {
+        /**
+         * The first occurrence of a pattern, in records. Outside an incident, the threshold is the minimum number of
+         * earlier records per new pattern.
+         */
         NEW_PATTERN,
+        /** A spike or drop, in records. */
         FREQUENCY,
+        /** A shift in the distribution of records over patterns, as a distance based on the G statistic. */
         MIX,
+        /**
+         * A session of unusual length, in records, or with a rare combination of steps, in sessions. In the latter
+         * case, the expected value is the number of sessions compared.
+         */
         SESSION,
+        /**
+         * An outlier of a pattern's variable, in that variable's unit, or a rare value, in occurrences. In the latter
+         * case, the expected value counts the occurrences of all values.
+         */
         VALUE,
+        /** A gap, in records or in runs of a periodic pattern. The observed value is 0. */
         SILENCE,
+        /** A rise in all errors of a service together, in records. */
         ERROR_RATE,
+        /** A rise in failed requests, as a share of the requests. */
         STATUS,
+        /** A slowdown of the median duration, in milliseconds, or as logged if the log gives no unit. */
         LATENCY;
 
         /** Returns the broader kind that includes this one and that all releases understand. */

@@ -60,34 +60,37 @@ public final class RespConsumerGroupContext {
         return groups == null ? null : groups.find(group.address(), group.length());
     }
 
-    boolean exists(RespCommandContext call, int room, int group) {
-        StreamRoom found = reader.openToRead(call.checkedName(room));
-        boolean exists = find(found, call.argument(group)) != null;
+    /** Whether the group exists. The indexes locate the room and group names in the command's arguments. */
+    boolean exists(RespCommandContext call, int roomArgIndex, int groupArgIndex) {
+        StreamRoom found = reader.openToRead(call.checkedName(roomArgIndex));
+        boolean exists = find(found, call.argument(groupArgIndex)) != null;
         reader.close();
         return exists;
     }
 
     /** @throws SynapException GROUP_NOT_FOUND */
-    void require(RespCommandContext call, int room, int group) {
-        if (!exists(call, room, group)) {
-            throw groupNotFound(call, room, group, "");
+    void require(RespCommandContext call, int roomArgIndex, int groupArgIndex) {
+        if (!exists(call, roomArgIndex, groupArgIndex)) {
+            throw groupNotFound(call, roomArgIndex, groupArgIndex, "");
         }
     }
 
-    static SynapException groupNotFound(RespCommandContext call, int room, int group, String suffix) {
+    static SynapException groupNotFound(RespCommandContext call, int roomArgIndex, int groupArgIndex, String suffix) {
         return new SynapException(
                 ErrorCode.GROUP_NOT_FOUND,
-                "No such key '" + text(call, room) + "' or consumer group '" + text(call, group) + "'" + suffix);
+                "No such key '" + text(call, roomArgIndex) + "' or consumer group '" + text(call, groupArgIndex) + "'"
+                        + suffix);
     }
 
     /** Returns the error of XGROUP and XINFO, whose text differs from that of {@link #groupNotFound}. */
-    static SynapException groupNotFoundInRoom(RespCommandContext call, int room, int group) {
+    static SynapException groupNotFoundInRoom(RespCommandContext call, int roomArgIndex, int groupArgIndex) {
         return new SynapException(
                 ErrorCode.GROUP_NOT_FOUND,
-                "No such consumer group '" + text(call, group) + "' for key name '" + text(call, room) + "'");
+                "No such consumer group '" + text(call, groupArgIndex) + "' for key name '" + text(call, roomArgIndex)
+                        + "'");
     }
 
-    private static String text(RespCommandContext call, int argument) {
-        return RespCommandTable.cString(call.arguments(), argument, call.length(argument));
+    private static String text(RespCommandContext call, int argIndex) {
+        return RespCommandTable.cString(call.arguments(), argIndex, call.length(argIndex));
     }
 }
