@@ -32,7 +32,8 @@ public final class SimulationJvm {
             "-Xms2g",
             "-Xmx2g",
             "-Xmn1g",
-            // At this limit, an allocation would sleep until the garbage collector has freed the buffers of earlier runs.
+            // At this limit, an allocation would sleep until the garbage collector has freed the buffers of earlier
+            // runs.
             "-XX:MaxDirectMemorySize=64g",
             "-XX:+UseSerialGC",
             "-XX:MetaspaceSize=256m",
