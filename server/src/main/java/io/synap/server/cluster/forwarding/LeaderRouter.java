@@ -178,7 +178,7 @@ public final class LeaderRouter {
     private void maintainSessions(LeaderTracker leaderTracker) {
         // Abort the requests whose session has ended. The leader has closed their connections, but during a partition
         // this node would not notice.
-        abortMatching(request -> !request.ticket.renew());
+        abortMatching(request -> !request.ticket.renew() || hasRestarted(request.leader));
         endGraceOfLostTickets();
         Server leader = leaderTracker.otherLeader();
         if (leader != null) {
@@ -186,6 +186,21 @@ public final class LeaderRouter {
         }
         leaderTracker.sessionClient().tick();
         leaderTracker.sessionTable().expire();
+    }
+
+    /** A leader can be elected again after a power cut, which has closed none of its connections. Only its token differs then. */
+    private boolean hasRestarted(Server leader) {
+        Server current = currentLeader(leader.group());
+        return current != null
+                && current.name().equals(leader.name())
+                && !current.token().equals(leader.token());
+    }
+
+    private @Nullable Server currentLeader(int group) {
+        LeaderTracker leaderTracker = node.leaderTracker();
+        return leaderTracker != null && group == ShardGroupTopology.OWN
+                ? leaderTracker.leader()
+                : node.groups().leader(group);
     }
 
     /** A former leader that is switched off or cut off cannot respond, so its requests do not wait for it any longer. */
@@ -375,10 +390,7 @@ public final class LeaderRouter {
     /** Registers an in-flight request, identified by the action that aborts it. */
     public void addInFlight(Runnable abortAction, Server leader, Ticket ticket) {
         inFlight.put(abortAction, new InFlight(leader, ticket));
-        LeaderTracker leaderTracker = node.leaderTracker();
-        Server currentLeader = leaderTracker != null && leader.group() == ShardGroupTopology.OWN
-                ? leaderTracker.leader()
-                : node.groups().leader(leader.group());
+        Server currentLeader = currentLeader(leader.group());
         if (currentLeader != null && !currentLeader.name().equals(leader.name())) {
             // The leader has changed since the connection was opened.
             context.runOnContext(added -> abortRequestsToFormerLeaders(currentLeader.group(), currentLeader.name()));
