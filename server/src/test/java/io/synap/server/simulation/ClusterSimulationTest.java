@@ -65,6 +65,12 @@ class ClusterSimulationTest {
         assertThat(simulate(FormerLeaderLossMain.class, C1_ONLY)).isNotEmpty();
     }
 
+    @Test
+    @Tag("nightly")
+    void forwardedBlockingPopEndsWhenTheLeaderReturnsAfterAPowerCut() throws Exception {
+        assertThat(simulate(RestartedLeaderMain.class, C1_ONLY)).isNotEmpty();
+    }
+
     private List<String> simulate(String... options) throws IOException, InterruptedException {
         return simulate(SimulationMain.class, options);
     }
