@@ -481,6 +481,8 @@ final class HttpLeaderForwarder {
      * login. The future completes when the response is written to the client.
      */
     private static Future<Void> relayResponse(HttpServerExchange exchange, HttpClientResponse leaderResponse) {
+        // Without a handler, Vert.x logs the reset of a response that is not relayed as an error.
+        leaderResponse.exceptionHandler(failure -> LOG.debug("a response of the leader has ended early", failure));
         HttpServerResponse clientResponse = exchange.request().response();
         if (clientResponse.closed()) {
             return Future.failedFuture("the client has disconnected");

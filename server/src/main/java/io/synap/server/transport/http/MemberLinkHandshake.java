@@ -81,6 +81,7 @@ final class MemberLinkHandshake {
                         return Future.succeededFuture(
                                 new MemberLinkSocket.Upgraded(response.netSocket(), connection::close));
                     }
+                    response.exceptionHandler(failure -> LOG.debug("the body of the refusal is dropped", failure));
                     var _ = connection.close();
                     return Future.failedFuture(leader.name() + " has refused the member link");
                 });
