@@ -20,6 +20,7 @@ public final class MembershipOperator implements Task {
     private static final int VOTERS_MIN = 3;
     private static final int LAG_ENTRIES_MAX = 20;
     private static final int ATTEMPTS_AFTER_FAULTS_MAX = 120;
+    private static final Duration STATUS_AGE_MAX = Duration.ofSeconds(1);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private final Deployment deployment;
@@ -111,7 +112,12 @@ public final class MembershipOperator implements Task {
     }
 
     private boolean canLose(SimulatedNode node) {
+        long startNanos = deployment.simulator().now();
         List<String> voters = fetchVotersIfHealthy();
+        // A slow status has waited for a voter that has just failed, and still lists that voter as reachable.
+        if (deployment.simulator().now() - startNanos >= STATUS_AGE_MAX.toNanos()) {
+            return false;
+        }
         // The founders have only each other in cluster.nodes. Without a voter among them, they bootstrap another
         // cluster.
         boolean keepsPeers = !founders.contains(node)
