@@ -38,7 +38,7 @@ final class ClassRewriter {
     /** Chooses the event loop of a foreign thread by that thread's id, which depends on earlier runs. */
     static final String VERTX_CLASS = "io/vertx/core/impl/VertxImpl";
 
-    /** Native and intrinsic methods, whose calls are redirected, with the names of their hooks. */
+    /** Native, intrinsic and interface methods, whose calls are redirected, with the names of their hooks. */
     private static final Map<String, String> REDIRECTED_CALLS = Map.ofEntries(
             entry("java/lang/System.nanoTime", "nanoTime"),
             entry("java/lang/System.currentTimeMillis", "currentTimeMillis"),
@@ -46,6 +46,7 @@ final class ClassRewriter {
             entry("java/lang/Thread.interrupt0", "wake"),
             entry("java/lang/Thread.sleepNanos0", "sleep"),
             entry("java/lang/Thread.yield0", "reschedule"),
+            entry("java/lang/management/RuntimeMXBean.getUptime", "uptimeMillis"),
             entry("jdk/internal/misc/Unsafe.park", "park"),
             entry("jdk/internal/misc/Unsafe.unpark", "unpark"),
             entry("jdk/internal/vm/ContinuationSupport.isSupported", "hasVirtualThreadScheduler"));

@@ -70,6 +70,11 @@ public final class JdkHooks {
                 : process.host().wallTime();
     }
 
+    /** A health response contains the uptime, and its length decides where the network splits it. */
+    public static long uptimeMillis(Object runtime) {
+        return TimeUnit.NANOSECONDS.toMillis(Simulator.running().now());
+    }
+
     // --- Threads ---
 
     /** Makes the JDK start a virtual thread like a platform thread, instead of on its own scheduler. */

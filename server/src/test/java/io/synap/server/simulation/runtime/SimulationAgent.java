@@ -110,6 +110,7 @@ public final class SimulationAgent implements ClassFileTransformer {
                 text.contains("java/lang/System") && (text.contains("nanoTime") || text.contains("currentTimeMillis"));
         return replacesMonitors
                         || readsClock
+                        || text.contains("getUptime")
                         || name.equals(ClassRewriter.VERTX_CLASS)
                         || ClassRewriter.replacesBodiesOf(name)
                 ? new ClassRewriter(CLASS_FILES.parse(bytes), replacesMonitors).rewrite(CLASS_FILES)
