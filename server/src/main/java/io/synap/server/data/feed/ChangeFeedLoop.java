@@ -75,6 +75,9 @@ final class ChangeFeedLoop implements Runnable {
     private volatile @Nullable Thread thread;
     private volatile boolean stopping;
 
+    /** Whether work has arrived during this iteration. A wait for a sync or a lock can consume the thread's park permit. */
+    private volatile boolean wakeRequested;
+
     ChangeFeedLoop(
             ChangeFeed feed,
             NodePersistence persistence,
@@ -94,6 +97,7 @@ final class ChangeFeedLoop implements Runnable {
     // --- From any thread ---
 
     void wake() {
+        wakeRequested = true;
         Thread running = thread;
         if (running != null) {
             LockSupport.unpark(running);
@@ -159,6 +163,7 @@ final class ChangeFeedLoop implements Runnable {
 
     /** Runs the queued commands and serves every reader once. Returns false if the thread should exit. */
     private boolean runIteration() {
+        wakeRequested = false;
         for (Runnable next = feed.nextCommand(); next != null; next = feed.nextCommand()) {
             next.run();
         }
@@ -189,7 +194,9 @@ final class ChangeFeedLoop implements Runnable {
         } else if (now - idleSinceNanos >= LINGER_NANOS && feed.tryDetachLoop(this)) {
             return false;
         }
-        LockSupport.parkNanos(this, hasNoReaders ? LINGER_NANOS : nanosUntilDeadline);
+        if (!wakeRequested && !stopping) {
+            LockSupport.parkNanos(this, hasNoReaders ? LINGER_NANOS : nanosUntilDeadline);
+        }
         return true;
     }
 

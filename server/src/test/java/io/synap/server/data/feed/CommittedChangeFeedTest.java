@@ -79,6 +79,14 @@ final class CommittedChangeFeedTest {
     }
 
     @Test
+    void feedClosesAtOnceWhileItWaitsForACommit() {
+        CompletableFuture<ChangeFeedPage> page = readBeforeCommit(
+                () -> assertThat(CompletableFuture.runAsync(feed::close)).succeedsWithin(4, TimeUnit.SECONDS));
+
+        assertThat(page).isCompletedExceptionally();
+    }
+
+    @Test
     void feedReadWaitingForAnUncommittedWriteReturnsNoDataIfLeaderStepsDown() {
         CompletableFuture<ChangeFeedPage> page = readBeforeCommit(majority::depose);
 
