@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * continue, cut off from network and disk, until they have closed the server. Then the process is reaped.
  */
 final class ServerProgram {
+    static final String UNCLEAN_SHUTDOWN = "the shutdown was not clean";
+
     /** Longer than the sum of the timeouts in a shutdown. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(5);
 
@@ -79,7 +81,7 @@ final class ServerProgram {
         }
         if (!clean) {
             Throwable failure = ServerInternals.node(started).failure();
-            throw new IOException(failure == null ? "the shutdown was not clean" : failure.getMessage(), failure);
+            throw new IOException(failure == null ? UNCLEAN_SHUTDOWN : failure.getMessage(), failure);
         }
         ensureNoTaskFailed(started);
         return started.wantsRestart() && !stopSignal.isDone();

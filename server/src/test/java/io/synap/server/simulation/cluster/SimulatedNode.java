@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * A host with a disk, on which a supervisor runs the real server. Confined to the simulation; only the {@code await}
  * methods block.
  *
- * <p>The supervisor restarts a server that has failed. Such a failure ends the run, unless a full disk explains it or it is
+ * <p>The supervisor restarts a server that has failed. Such a failure ends the run, unless a full disk or a pause explains it or it is
  * {@linkplain #tolerateFailures tolerated}. A node that was stopped or crashed stays down until {@link #start}.
  */
 public final class SimulatedNode {
@@ -44,6 +44,10 @@ public final class SimulatedNode {
     private @Nullable String exitReason;
     private Predicate<Throwable> toleratedFailures = _ -> false;
     private boolean supervised;
+
+    /** Whether the process was paused after its last server began to stop. A pause counts towards the shutdown's timeouts. */
+    private boolean wasPausedInShutdown;
+
     private int bootCount;
     private long bootNanos;
 
@@ -148,14 +152,18 @@ public final class SimulatedNode {
         started.launch(
                 () -> ServerInternals.startOn(
                         config, clocks, files, cluster.network().vertxTransport(), raft),
-                server -> cluster.announceStart(this, server),
+                server -> {
+                    wasPausedInShutdown = false;
+                    cluster.announceStart(this, server);
+                },
                 this::onFailure);
     }
 
     private void onFailure(Throwable failure) {
         exitReason = failure.toString().replace('\n', ' ');
         simulator.trace(name(), "the server has failed: " + exitReason);
-        if (!disk.wasFullSinceOpen() && !toleratedFailures.test(failure)) {
+        boolean hasTimedOut = wasPausedInShutdown && ServerProgram.UNCLEAN_SHUTDOWN.equals(failure.getMessage());
+        if (!hasTimedOut && !disk.wasFullSinceOpen() && !toleratedFailures.test(failure)) {
             simulator.fail(new AssertionError(name() + " has failed without a disk fault: " + exitReason, failure));
         }
         simulator.schedule(RESTART_DELAY.toNanos(), () -> {
@@ -163,6 +171,12 @@ public final class SimulatedNode {
                 start();
             }
         });
+    }
+
+    /** Pauses the process, as SIGSTOP does. */
+    public void pause() {
+        wasPausedInShutdown |= server() == null;
+        process().pause();
     }
 
     /** Begins a graceful shutdown, as SIGTERM does. */

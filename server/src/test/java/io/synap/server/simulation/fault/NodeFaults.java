@@ -22,7 +22,7 @@ final class NodeFaults {
         if (tryControl(victim)) {
             fault.onHeal(deployment.workloads().processPaused(victim.host()));
             fault.onHeal(deployment.workloads().memberCutOff(victim.host()));
-            victim.process().pause();
+            victim.pause();
             fault.onHeal(victim.process()::resume);
             fault.hold(victim + " is paused");
         }
