@@ -206,7 +206,7 @@ final class ChangeFeedLoop implements Runnable {
         for (List<ChangeFeedReader> group : List.of(catchingUp, liveReaders.all(), List.copyOf(queued))) {
             for (ChangeFeedReader reader : group) {
                 long deadline = reader.deadlineNanos();
-                if (deadline == Long.MAX_VALUE) {
+                if (deadline == Long.MAX_VALUE || stopping) {
                     continue;
                 }
                 if (deadline - now <= 0) {
@@ -296,7 +296,8 @@ final class ChangeFeedLoop implements Runnable {
         while (requiredSync > node.syncedPosition() && !stopping) {
             LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
         }
-        if (requiredSync <= node.syncedPosition()) {
+        // A stop abandons the wait, so from then on no reader may receive the changes that it has collected.
+        if (!stopping) {
             reader.flush();
         }
     }
@@ -408,7 +409,9 @@ final class ChangeFeedLoop implements Runnable {
             }
         }
         liveReaders.add(reader);
-        reader.onCaughtUp();
+        if (!stopping) {
+            reader.onCaughtUp();
+        }
     }
 
     /** Moves a reader past the trimmed part of the log, notifies it of the gap and requeues it. */

@@ -53,14 +53,14 @@ final class CommittedChangeFeedTest {
     }
 
     /** Reads the change of a key while its next one is uncommitted, and ends that wait with an action. */
-    private CompletableFuture<ChangeFeedPage> readBeforeCommit(Runnable action) {
+    private CompletableFuture<ChangeFeedPage> readBeforeCommit(int limit, Runnable action) {
         ChangeFeedPosition start = feed.latestPosition();
         increment();
         Eventually.until(majority::knowsAll);
         majority.hold();
         try {
             increment();
-            CompletableFuture<ChangeFeedPage> page = feed.read(start, ChangeFeedFixture.EVERYTHING, 1, 20_000);
+            CompletableFuture<ChangeFeedPage> page = feed.read(start, ChangeFeedFixture.EVERYTHING, limit, 20_000);
             assertThatThrownBy(() -> page.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
             action.run();
             return page;
@@ -71,7 +71,7 @@ final class CommittedChangeFeedTest {
 
     @Test
     void readingAnOlderChangeOfAKeyWaitsUntilItsLatestWriteIsCommitted() {
-        CompletableFuture<ChangeFeedPage> page = readBeforeCommit(() -> {});
+        CompletableFuture<ChangeFeedPage> page = readBeforeCommit(1, () -> {});
 
         assertThat(page.join().changes())
                 .extracting(ChangeFeedEntry::detail)
@@ -79,16 +79,17 @@ final class CommittedChangeFeedTest {
     }
 
     @Test
-    void feedClosesAtOnceWhileItWaitsForACommit() {
+    void feedClosesAtOnceAndReturnsNoDataWhileItWaitsForACommit() {
+        // The page is not full, so the feed reaches the end of the log and has no further work.
         CompletableFuture<ChangeFeedPage> page = readBeforeCommit(
-                () -> assertThat(CompletableFuture.runAsync(feed::close)).succeedsWithin(4, TimeUnit.SECONDS));
+                2, () -> assertThat(CompletableFuture.runAsync(feed::close)).succeedsWithin(4, TimeUnit.SECONDS));
 
         assertThat(page).isCompletedExceptionally();
     }
 
     @Test
     void feedReadWaitingForAnUncommittedWriteReturnsNoDataIfLeaderStepsDown() {
-        CompletableFuture<ChangeFeedPage> page = readBeforeCommit(majority::depose);
+        CompletableFuture<ChangeFeedPage> page = readBeforeCommit(1, majority::depose);
 
         feed.close();
 
