@@ -101,6 +101,8 @@ public final class MembershipOperator implements Task {
         // The removed node may keep running for a while, and must not serve stale data.
         deployment.sleep(random.millis(10, 5_000));
         erase(node);
+        // The removal has transferred the leadership if the node had it.
+        deployment.workloads().formerLeaderSwitchedOff();
     }
 
     private boolean tryRemove(SimulatedNode node) {

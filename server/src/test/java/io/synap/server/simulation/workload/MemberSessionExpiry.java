@@ -20,7 +20,7 @@ final class MemberSessionExpiry {
     private final long timeoutNanos;
     private final List<Fault> cutOffs = new ArrayList<>();
     private final List<Fault> pauses = new ArrayList<>();
-    private long lastPauseEnd;
+    private long lastTimeoutRestart;
 
     MemberSessionExpiry(LongSupplier clock, int groups) {
         this.clock = clock;
@@ -39,8 +39,12 @@ final class MemberSessionExpiry {
         pauses.add(fault);
         return () -> {
             pauses.remove(fault);
-            lastPauseEnd = clock.getAsLong();
+            lastTimeoutRestart = clock.getAsLong();
         };
+    }
+
+    void restartTimeouts() {
+        lastTimeoutRestart = clock.getAsLong();
     }
 
     /** Returns since when the member has been cut off, or {@link Request#NEVER} if it is not. */
@@ -71,7 +75,7 @@ final class MemberSessionExpiry {
     /** A leader does not count its own pause, and any other member can be the leader. */
     private long unpausedNanosSince(long since, String member) {
         return pauses.stream().allMatch(fault -> fault.member.equals(member))
-                ? clock.getAsLong() - Math.max(since, lastPauseEnd)
+                ? clock.getAsLong() - Math.max(since, lastTimeoutRestart)
                 : 0;
     }
 }

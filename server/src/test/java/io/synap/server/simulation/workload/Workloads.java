@@ -112,6 +112,11 @@ public final class Workloads {
         return context.sessions.paused(server.address());
     }
 
+    /** A former leader forwards the waits of other members in its own session, which outlasts a power cut. */
+    public void formerLeaderSwitchedOff() {
+        context.sessions.restartTimeouts();
+    }
+
     /** Declares that all faults are healed and all members run. From now on, each request must be answered in time. */
     public void onFaultsEnded() {
         context.setFaultsActive(false);
