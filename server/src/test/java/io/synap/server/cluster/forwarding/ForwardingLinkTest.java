@@ -217,10 +217,10 @@ class ForwardingLinkTest {
         JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "connection.auth", loginWith(key));
         JsonWebSocketClient direct =
                 cluster.socket(leader, "/ws", key.path("key").asText());
-        JsonWebSocketClient guest = cluster.socket(leader, "/ws", null);
         exhaustQuota(direct, "kv.keys");
         exhaustQuota(direct, "kv.get");
-        exhaustQuota(guest, "connection.auth");
+        // This socket opens last, because the server closes it unless it logs in within seconds.
+        exhaustQuota(cluster.socket(leader, "/ws", null), "connection.auth");
 
         assertThat(socket.ask("kv.keys", "{}").toString()).contains("TOO_MANY_REQUESTS");
     }
