@@ -162,6 +162,7 @@ final class WebSocketCommandPipeline {
             return;
         }
         decodingOnWorker = true;
+        connection.endpoint().addDecodingBytes(content.length);
         connection
                 .endpoint()
                 .runOnWorker(
@@ -178,6 +179,7 @@ final class WebSocketCommandPipeline {
         }
         HEAP_BUDGET.await(
                 bytes - reservedBytes, reservedBytes, connection.executor(), connection.executor(), refusal -> {
+                    connection.endpoint().addDecodingBytes(refusal == null ? bytes - reservedBytes : 0);
                     if (refusal != null || connection.isClosing()) {
                         onDecoded(null, refusal, refusal == null ? bytes : reservedBytes);
                     } else {
@@ -192,6 +194,7 @@ final class WebSocketCommandPipeline {
 
     private void onDecoded(SubprotocolCodec.@Nullable Message message, @Nullable Throwable error, long reservedBytes) {
         decodingOnWorker = false;
+        connection.endpoint().addDecodingBytes(-reservedBytes);
         if (message == null || connection.isClosing()) {
             HEAP_BUDGET.release(reservedBytes);
         }

@@ -13,6 +13,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.ReplyFlushQueue;
@@ -76,6 +77,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private boolean iterationsScheduled;
     private @Nullable Promise<Void> stopPromise;
 
+    /** The request memory of the messages that wait for a worker thread or for more memory. */
+    private long decodingBytes;
+
     /**
      * Creates the endpoint of one event loop.
      *
@@ -89,6 +93,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         this.settings = settings;
         this.budget = budget;
         this.flushQueue = new ReplyFlushQueue<>(loop.timers(), WebSocketEndpoint::endIteration);
+        // A terminated loop runs no callbacks, and the process-wide budget outlives an in-process restart.
+        var _ = loop.timers().terminationFuture().addListener(_ -> RequestHeapBudget.GLOBAL.release(decodingBytes));
         loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll(System.nanoTime()));
         LeaderTracker leaderTracker = loop.node().leaderTracker();
         if (leaderTracker != null) {
@@ -296,6 +302,11 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     boolean isCausedByLeaderChange(ErrorCode refusal) {
         return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY)
                 && loop.node().isNonLeaderMember();
+    }
+
+    /** Adjusts the request memory that is released if the event loop terminates before its messages are decoded. */
+    void addDecodingBytes(long delta) {
+        decodingBytes += delta;
     }
 
     /** Runs work on a worker thread, and then the callback on the event loop. */

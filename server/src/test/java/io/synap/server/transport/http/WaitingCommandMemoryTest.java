@@ -11,8 +11,10 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.StubLogCommand;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +35,24 @@ final class WaitingCommandMemoryTest {
 
     private static void disconnectAll(DataNode node) {
         Eventually.until(() -> node.clients().disconnect(_ -> true) == 0);
+    }
+
+    @Test
+    void messageThatWaitsForMemoryIsReleasedWhenTheServerStops() throws IOException {
+        RequestHeapBudget budget = RequestHeapBudget.GLOBAL;
+        long occupied = 0;
+        try (HttpServerFixture server = new HttpServerFixture();
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+            while (budget.tryReserveMore(1 << 20)) {
+                occupied += 1 << 20;
+            }
+            long full = budget.reservedBytes();
+            client.command("kv.get", "{'key':'k','padding':[" + "{},".repeat(100_000) + "{}]}");
+            Eventually.until(() -> budget.reservedBytes() > full);
+        } finally {
+            budget.release(occupied);
+        }
+        Eventually.within(Duration.ofSeconds(20), () -> budget.reservedBytes() <= before);
     }
 
     @ParameterizedTest
