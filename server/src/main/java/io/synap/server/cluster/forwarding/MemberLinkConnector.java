@@ -121,15 +121,20 @@ public final class MemberLinkConnector implements MemberLinks.Client {
             });
         }
         boolean unlinked = nowNanos - lastLinkedNanos > UNLINKED_NANOS_MAX;
-        if (unlinked && !cutOff && leaderTracker.hasLeaderContact()) {
-            LOG.warn("the HTTP port of the leader accepts no member link, so this server serves no subscribers or"
-                    + " logins");
-        }
+        boolean wasCutOff = cutOff;
         // Missing leader contact alone is not enough, because it also occurs with slow disks, when entries keep
         // arriving some seconds late. The last applied entry must be older than the leader timeout too.
         cutOff = unlinked
                 || (nowNanos - lastContactNanos > CUT_OFF_NANOS
                         && leaderTracker.stalenessMillis() > LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+        if (cutOff && !wasCutOff && isEnabled()) {
+            LOG.warn(
+                    "{}, so this server serves no subscribers or logins (member {})",
+                    unlinked && leaderTracker.hasLeaderContact()
+                            ? "the HTTP port of the leader accepts no member link"
+                            : "there has been no contact with a leader for too long",
+                    leaderTracker.self());
+        }
     }
 
     /** Checks the leader contact, and reconnects if the leader has changed or the link was lost. */

@@ -162,6 +162,8 @@ class ClusterRespRelayTest {
             assertThat(onLeader("PUBSUB NUMSUB news")).isEqualTo("[news, " + all.size() + "]");
         }
         assertThat(onLeader("CLIENT LIST TYPE pubsub")).hasLineCount(1);
+        // A spare that is still stale from an earlier transfer is cut off sooner, which disconnects its subscribers.
+        Eventually.until(Objects.requireNonNull(node(SPARE).leaderTracker())::hasLeaderContact);
         handOver();
         Eventually.until(() -> onLeader("PUBSUB NUMSUB news").equals("[news, 4]"));
         assertThat(call(connect(follower()), "PUBLISH news hello")).isEqualTo("4");
