@@ -349,9 +349,6 @@ final class ClusterJoiner implements AutoCloseable {
 
     @Override
     public void close() {
-        Task running = task;
-        if (running != null) {
-            running.close();
-        }
+        Task.closeIfStarted(task);
     }
 }

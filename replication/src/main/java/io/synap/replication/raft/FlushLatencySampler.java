@@ -45,9 +45,6 @@ final class FlushLatencySampler implements AutoCloseable {
 
     @Override
     public void close() {
-        Task running = task;
-        if (running != null) {
-            running.close();
-        }
+        Task.closeIfStarted(task);
     }
 }

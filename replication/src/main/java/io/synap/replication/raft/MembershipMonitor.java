@@ -441,10 +441,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         } finally {
             if (isFinalSave) {
                 isClosed = true;
-                Task running = task;
-                if (running != null) {
-                    running.close();
-                }
+                Task.closeIfStarted(task);
             }
         }
     }

@@ -103,9 +103,6 @@ final class RaftPeerReconnector implements AutoCloseable {
 
     @Override
     public void close() {
-        Task running = task;
-        if (running != null) {
-            running.close();
-        }
+        Task.closeIfStarted(task);
     }
 }

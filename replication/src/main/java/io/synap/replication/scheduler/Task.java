@@ -6,6 +6,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The handle of a background task, which has its own thread; see {@link ClusterScheduler}. Thread-safe. */
 public final class Task implements AutoCloseable {
@@ -52,6 +53,13 @@ public final class Task implements AutoCloseable {
     public void close() {
         stopped.countDown();
         wake();
+    }
+
+    /** Closes a task, unless its owner has not started it. */
+    public static void closeIfStarted(@Nullable Task task) {
+        if (task != null) {
+            task.close();
+        }
     }
 
     /**

@@ -368,10 +368,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
         closed = true;
         roleChangeExecutor.task().close();
-        Task currentLeaderCheck = leaderCheck;
-        if (currentLeaderCheck != null) {
-            currentLeaderCheck.close();
-        }
+        Task.closeIfStarted(leaderCheck);
         divergenceDetector.close();
         statusPoller.close();
         shardGroupRpcServer.close();
