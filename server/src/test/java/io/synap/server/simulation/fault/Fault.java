@@ -65,7 +65,8 @@ final class Fault implements Closeable {
 
     /** Prepares writes through a member to the focus node's shards. The caller must run the result, which sends them. */
     Runnable prepareProbe(SimulatedNode member) throws InterruptedException {
-        long shards = focus.dataNode() instanceof DataNode data ? data.groups().servedShards() : 0;
+        DataNode data = focus.dataNode();
+        long shards = data == null ? 0 : data.groups().servedShards();
         Runnable probe = deployment
                 .workloads()
                 .prepareProbe(member.host(), shard -> (shards & (1L << shard)) != 0, member.equals(focus));
