@@ -22,7 +22,7 @@ public interface RaftProvider {
     RaftProvider RATIS = new RatisProvider();
 
     /**
-     * What the Raft server of a member is built from.
+     * The parameters of a member's Raft server.
      *
      * @param host the address to listen on
      * @param directory the data directory

@@ -58,7 +58,7 @@ final class SimulatedMember {
             new WalOptions(FsyncPolicy.OS, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1_000).inSteps();
 
     final String name;
-    // What survives: the Raft log is always durable. A leader's first entry is empty.
+    // The persistent state. The Raft log is always durable. A leader's first entry is empty.
     final ModelLog<byte[]> entries = new ModelLog<>(0, 0);
     long term;
 

@@ -111,7 +111,7 @@ public final class LeaderForwardingPolicy {
         }
     }
 
-    /** What a transport knows about a forwarded request that has no reply. */
+    /** The delivery state of a forwarded request that has no reply. */
     public enum Attempt {
         /** Nothing protects the request against a second execution. */
         PLAIN,

@@ -26,7 +26,7 @@ final class TcpStack {
     final RandomGenerator random;
     final InetAddress address;
 
-    /** How many bytes of a connection may be in flight to this host or unread on it. */
+    /** The receive window: the bytes of a connection that may be in flight to this host or unread on it. */
     final int windowBytes;
 
     private final long minLatencyNanos;

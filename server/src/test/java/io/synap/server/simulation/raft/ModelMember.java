@@ -60,7 +60,7 @@ final class ModelMember {
     static final long ELECTION_MILLIS_MAX = 2_000;
     /** After a longer pause, a leader steps down and a follower skips one election timeout. */
     static final long PAUSE_MILLIS_MAX = 10_000;
-    /** How long a leader that has lost its quorum starts no election. */
+    /** The election backoff of a leader that has lost its quorum. */
     private static final long STEP_DOWN_WAIT_MILLIS = 10_000;
 
     /** A step of the protocol, which fails if the term cannot be stored. */

@@ -7,7 +7,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
-/** What Ratis keeps in its storage directory. Confined to the simulation. */
+/** The contents of Ratis' storage directory. Confined to the simulation. */
 final class StoredState {
     final RaftGroupId groupId;
     long term;

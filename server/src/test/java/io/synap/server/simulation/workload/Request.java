@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 final class Request {
     static final long NEVER = Long.MAX_VALUE;
 
-    /** What the client knows about the effect. */
+    /** The outcome, as far as the client knows it. */
     enum Outcome {
         PENDING,
         SUCCEEDED,
