@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@link SimulationMain} in a JVM of its own, because the simulator rewrites classes of the JDK. That JVM detects hangs itself. */
 @Timeout(value = 1, unit = TimeUnit.DAYS)
@@ -44,7 +46,7 @@ class ClusterSimulationTest {
     @Test
     @Tag("nightly")
     void selectedSeedsPass() throws Exception {
-        String[] options = Stream.of("seed", "seeds", "stage", "seconds", "repeats", "failures", "trace")
+        String[] options = Stream.of("seed", "seeds", "stage", "scenario", "seconds", "repeats", "failures", "trace")
                 .map(name -> "synap." + name)
                 .filter(property -> System.getProperty(property) != null)
                 .map(property -> "-D" + property + "=" + System.getProperty(property))
@@ -53,34 +55,20 @@ class ClusterSimulationTest {
         assertThat(simulate(options)).isNotEmpty();
     }
 
-    @Test
+    @ParameterizedTest
+    @EnumSource
     @Tag("nightly")
-    void replacedVoterBecomesASpareAlthoughNobodyAnswersAtItsRemoval() throws Exception {
-        assertThat(simulate(ReplacedVoterMain.class, C1_ONLY)).isNotEmpty();
-    }
-
-    @Test
-    @Tag("nightly")
-    void longPollStaysAtAFormerLeaderOnlyWhileThatAnswersHeartbeats() throws Exception {
-        assertThat(simulate(FormerLeaderLossMain.class, C1_ONLY)).isNotEmpty();
-    }
-
-    @Test
-    @Tag("nightly")
-    void forwardedBlockingPopEndsWhenTheLeaderReturnsAfterAPowerCut() throws Exception {
-        assertThat(simulate(RestartedLeaderMain.class, C1_ONLY)).isNotEmpty();
-    }
-
-    private List<String> simulate(String... options) throws IOException, InterruptedException {
-        return simulate(SimulationMain.class, options);
+    void scriptedScenarioReachesItsScheduleAndPasses(Scenario scenario) throws Exception {
+        assertThat(simulate(C1_ONLY, "-Dsynap.scenario=" + scenario, "-Dsynap.seeds=8"))
+                .anyMatch(summary -> summary.endsWith(Scenario.REACHED));
     }
 
     /** Fails unless all runs pass, and returns their summaries. */
-    private List<String> simulate(Class<?> mainClass, String... options) throws IOException, InterruptedException {
+    private List<String> simulate(String... options) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(SimulationJvm.command(folder));
         command.addAll(SimulatedNetwork.JVM_PROPERTIES);
         command.addAll(List.of(options));
-        command.add(mainClass.getName());
+        command.add(SimulationMain.class.getName());
         Process jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
         try (BufferedReader output = jvm.inputReader()) {
             List<String> lines = output.lines().peek(System.out::println).toList();

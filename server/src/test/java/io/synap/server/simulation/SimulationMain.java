@@ -11,11 +11,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiFunction;
 
 /**
- * Runs seeds of the {@link ClusterSimulation}, in the JVM that {@link ClusterSimulationTest} starts. It prints a line
- * for each run, and exits with 1 if one has failed. The manual's page on the simulator lists its system properties.
- * Confined to the main thread.
+ * Runs seeds of the {@link ClusterSimulation} or of a {@link Scenario}, in the JVM that {@link ClusterSimulationTest}
+ * starts. It prints a line for each run, and exits with 1 if one has failed. The manual's page on the simulator lists
+ * its system properties. Confined to the main thread.
  */
 final class SimulationMain {
     private static final Path TRACES = Path.of("target", "simulation");
@@ -25,14 +26,16 @@ final class SimulationMain {
     /** The real time after which a run counts as hung, because a thread spins or has blocked the carrier thread. */
     private static final Duration HANG_TIMEOUT = Duration.ofMinutes(5);
 
-    private record Run(Stage stage, long seed) {
-        String stageName() {
-            return stage.name().toLowerCase(Locale.ROOT);
-        }
-
+    /**
+     * One seed of a stage or scenario.
+     *
+     * @param property the system property that selects the simulation by its name
+     * @param simulation returns a summary, or throws an {@link AssertionError}
+     */
+    private record Run(String property, String name, long seed, BiFunction<Simulator, Trace, String> simulation) {
         @Override
         public String toString() {
-            return stageName() + "-" + seed;
+            return name + "-" + seed;
         }
     }
 
@@ -80,7 +83,8 @@ final class SimulationMain {
     }
 
     /** Consecutive seeds take the selected stages in turn. */
-    private static List<Run> plan() {
+    private List<Run> plan() {
+        String scenario = System.getProperty("synap.scenario");
         String selected = System.getProperty("synap.stage");
         List<Stage> stages = selected == null
                 ? List.of(Stage.values())
@@ -89,17 +93,30 @@ final class SimulationMain {
                         .toList();
         List<Run> runs = new ArrayList<>();
         for (int i = 0; i < Integer.getInteger("synap.seeds", 1); i++) {
-            runs.add(new Run(stages.get(i % stages.size()), Long.getLong("synap.seed", 1) + i));
+            long seed = Long.getLong("synap.seed", 1) + i;
+            runs.add(scenario == null ? stageRun(stages.get(i % stages.size()), seed) : scenarioRun(scenario, seed));
         }
         return runs;
     }
 
+    private Run stageRun(Stage stage, long seed) {
+        return new Run(
+                "synap.stage",
+                stage.name().toLowerCase(Locale.ROOT),
+                seed,
+                (simulator, _) -> new ClusterSimulation(simulator, stage, Duration.ofSeconds(faultSeconds)).run());
+    }
+
+    private static Run scenarioRun(String name, long seed) {
+        return new Run("synap.scenario", name, seed, Scenario.valueOf(name.toUpperCase(Locale.ROOT))::run);
+    }
+
     private Trace execute(Run run) throws IOException {
-        Trace trace = new Trace(_ -> {}, traceMode.equals("threads"));
+        Trace trace = new Trace(traceMode.equals("threads"));
         Simulator simulator = new Simulator(run.seed(), trace);
         Thread watchdog = startWatchdog(run);
         try {
-            String summary = new ClusterSimulation(simulator, run.stage(), Duration.ofSeconds(faultSeconds)).run();
+            String summary = run.simulation().apply(simulator, trace);
             System.out.printf(
                     Locale.ROOT,
                     "passed %s, trace %016x, %.0f s: %s%n",
@@ -143,8 +160,8 @@ final class SimulationMain {
     private void reportFailure(Run run, String reason) {
         failureCount++;
         System.out.println("FAILED " + run + ": " + reason);
-        System.out.println("repeat it with: ./synap test 'ClusterSimulationTest#selectedSeedsPass' -Dsynap.stage="
-                + run.stageName() + " -Dsynap.seed=" + run.seed() + " -Dsynap.seconds=" + faultSeconds);
+        System.out.println("repeat it with: ./synap test 'ClusterSimulationTest#selectedSeedsPass' -D" + run.property()
+                + "=" + run.name() + " -Dsynap.seed=" + run.seed() + " -Dsynap.seconds=" + faultSeconds);
     }
 
     private static void write(String name, List<String> lines) throws IOException {

@@ -19,22 +19,26 @@ public final class Trace {
     private static final long DIGEST_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
     private final ArrayDeque<Line> lines = new ArrayDeque<>();
-    private final Consumer<Line> listener;
     private final boolean listsThreadSwitches;
+    private Consumer<Line> listener = _ -> {};
     private long digest;
 
     public Trace() {
-        this(_ -> {}, false);
+        this(false);
     }
 
     /**
-     * Creates a trace that passes each line to the listener at once.
+     * Creates an empty trace.
      *
      * @param listsThreadSwitches whether each thread switch is a line, which shows where two runs of a seed diverge
      */
-    public Trace(Consumer<Line> listener, boolean listsThreadSwitches) {
-        this.listener = listener;
+    public Trace(boolean listsThreadSwitches) {
         this.listsThreadSwitches = listsThreadSwitches;
+    }
+
+    /** Passes each further line to the listener at once. */
+    public void setListener(Consumer<Line> listener) {
+        this.listener = listener;
     }
 
     void add(long nanos, String source, String message) {

@@ -1,0 +1,153 @@
+package io.synap.server.simulation;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.lifecycle.ServerInternals;
+import io.synap.server.simulation.client.HttpConnection;
+import io.synap.server.simulation.client.RespConnection;
+import io.synap.server.simulation.cluster.SimulatedCluster;
+import io.synap.server.simulation.cluster.SimulatedNode;
+import io.synap.server.simulation.network.SimulatedNetwork;
+import io.synap.server.simulation.runtime.SimulatedProcess;
+import io.synap.server.simulation.runtime.Simulator;
+import io.synap.server.simulation.runtime.Trace;
+import java.io.EOFException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Scripted schedules, which random faults reach too rarely. Confined to the simulation. */
+enum Scenario {
+    /** A leader transfers its leadership, and later loses power. A long poll waits there only while it answers heartbeats. */
+    FORMER_LEADER_LOSS {
+        @Override
+        boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception {
+            List<SimulatedNode> followers = new ArrayList<>(cluster.addGroup(3));
+            cluster.start();
+            cluster.awaitReady(TIMEOUT);
+            SimulatedNode leader = requireNonNull(cluster.leader(1));
+            followers.remove(leader);
+
+            HttpConnection waiter =
+                    new HttpConnection(network, followers.getFirst().host().address(), TIMEOUT);
+            CompletableFuture<JsonNode> reply = new CompletableFuture<>();
+            var _ = SimulatedProcess.current()
+                    .spawn(
+                            "waiter",
+                            () -> reply.complete(
+                                    waiter.command("list.blpop", "{\"keys\":[\"k\"],\"wait_ms\":240000}")));
+            Thread.sleep(Duration.ofSeconds(1));
+
+            HttpConnection admin = new HttpConnection(network, leader.host().address(), TIMEOUT);
+            String successor = "{\"to\":\"" + followers.getLast().name() + "\"}";
+            assertThat(admin.request("POST", "/api/v1/cluster/drain", successor).status())
+                    .isEqualTo(200);
+            Thread.sleep(Duration.ofSeconds(15));
+            assertThat(reply).as("the reply while the former leader runs").isNotDone();
+
+            leader.crash(/* powerCut= */ true);
+            Thread.sleep(Duration.ofSeconds(12));
+            assertThat(reply).as("the reply after the session timeout").isDone();
+            assertThat(reply.resultNow().path("code").asText()).isEqualTo("LEADER_LOST");
+            return true;
+        }
+    },
+
+    /** The only voter loses power, and leads again before its spare notices. A blocking pop through the spare must end. */
+    RESTARTED_LEADER {
+        @Override
+        boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception {
+            SimulatedNode leader = cluster.addGroup(1).getFirst();
+            cluster.start();
+            cluster.awaitReady(TIMEOUT);
+            SimulatedNode spare = cluster.addNode(1, "cluster.spare=true");
+            spare.start();
+            Thread.sleep(Duration.ofSeconds(10));
+
+            RespConnection waiter = new RespConnection(network, spare.host().address(), Duration.ofSeconds(10));
+            assertThatThrownBy(() -> waiter.call("BLPOP", "list", "0")).isInstanceOf(SocketTimeoutException.class);
+
+            leader.crash(/* powerCut= */ true);
+            leader.start();
+            assertThatThrownBy(waiter::receive)
+                    .as("the wait on the half-open connection")
+                    .isInstanceOf(EOFException.class);
+            return true;
+        }
+    },
+
+    /**
+     * A spare replaces an isolated voter. The voter returns just long enough for Ratis to report its removal, and cannot ask for the
+     * reason. It must still become a spare later, instead of stopping.
+     */
+    REPLACED_VOTER {
+        @Override
+        boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception {
+
+            CountDownLatch removalReported = new CountDownLatch(1);
+            trace.setListener(line -> {
+                if (line.message().contains("stops, because it is no voter")) {
+                    removalReported.countDown();
+                }
+            });
+            SimulatedNode voter = cluster.addGroup(3).getLast();
+            cluster.addNode(1, "cluster.spare=true", "cluster.replace_after_seconds=5");
+            cluster.start();
+            cluster.awaitReady(TIMEOUT);
+            long seed = SimulatedProcess.current().simulator().seed();
+            isolate(network, cluster, voter, Duration.ofSeconds(25 + Math.floorMod(seed, 8)));
+            if (!removalReported.await(10, TimeUnit.SECONDS)) {
+                // The voter has learned of its replacement first.
+                return false;
+            }
+            isolate(network, cluster, voter, Duration.ofSeconds(15));
+            Thread.sleep(Duration.ofSeconds(30));
+            assertThat(ServerInternals.replicatedLog(requireNonNull(voter.server())))
+                    .as("the Raft log of a spare")
+                    .isNull();
+            return true;
+        }
+    };
+
+    static final String REACHED = "the schedule was reached";
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    /** Returns false if this seed does not reach the schedule. */
+    abstract boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception;
+
+    /** Returns a summary, or throws an {@link AssertionError}. */
+    String run(Simulator simulator, Trace trace) {
+        AtomicBoolean reached = new AtomicBoolean();
+        simulator.run(simulator.addHost("client", "10.0.0.1"), () -> {
+            SimulatedNetwork network = new SimulatedNetwork(simulator);
+            try (SimulatedCluster cluster = new SimulatedCluster(simulator, network)) {
+                reached.set(execute(cluster, network, trace));
+            }
+        });
+        return reached.get() ? REACHED : "this seed takes another schedule";
+    }
+
+    private static void isolate(
+            SimulatedNetwork network, SimulatedCluster cluster, SimulatedNode node, Duration duration)
+            throws InterruptedException {
+        List<SimulatedNetwork.Handle> blocks = new ArrayList<>();
+        for (SimulatedNode other : cluster.nodes()) {
+            if (!other.equals(node)) {
+                blocks.add(network.block(node.host(), other.host(), _ -> true));
+                blocks.add(network.block(other.host(), node.host(), _ -> true));
+            }
+        }
+        Thread.sleep(duration);
+        blocks.forEach(SimulatedNetwork.Handle::close);
+        network.retransmitNow();
+    }
+}
