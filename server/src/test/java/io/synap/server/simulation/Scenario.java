@@ -15,6 +15,7 @@ import io.synap.server.simulation.runtime.SimulatedProcess;
 import io.synap.server.simulation.runtime.Simulator;
 import io.synap.server.simulation.runtime.Trace;
 import java.io.EOFException;
+import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,6 +86,51 @@ enum Scenario {
     },
 
     /**
+     * A leader delivers a message from another shard group, and crashes before its response arrives. Its successor must not
+     * deliver the message again. A failover between two messages must lose neither.
+     */
+    UNACKNOWLEDGED_PUBLISH {
+        @Override
+        boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception {
+            List<SimulatedNode> followers = new ArrayList<>(cluster.addGroup(5));
+            SimulatedNode sender = cluster.addGroup(1).getFirst();
+            cluster.start();
+            cluster.awaitReady(TIMEOUT);
+            SimulatedNode leader = requireNonNull(cluster.leader(1));
+            followers.remove(leader);
+            HttpConnection admin = new HttpConnection(network, leader.host().address(), TIMEOUT);
+            String nodes = "{\"nodes\":\"" + cluster.memberList(2) + "\"}";
+            assertThat(admin.request("POST", "/api/v1/cluster/add-group", nodes).status())
+                    .isEqualTo(200);
+            Thread.sleep(Duration.ofSeconds(10));
+
+            RespConnection subscriber =
+                    new RespConnection(network, followers.getLast().host().address(), TIMEOUT);
+            RespConnection publisher = new RespConnection(network, sender.host().address(), TIMEOUT);
+            subscriber.call("SUBSCRIBE", "news");
+            assertDeliveredNext(publisher, subscriber, "first");
+            Thread.sleep(Duration.ofMillis(20));
+            try (var _ = network.block(leader.host(), sender.host(), _ -> true)) {
+                assertDeliveredNext(publisher, subscriber, "unacknowledged");
+                network.resetConnections(leader.host(), sender.host(), _ -> true);
+                leader.crash(/* powerCut= */ false);
+            }
+            Thread.sleep(Duration.ofSeconds(15));
+            assertDeliveredNext(publisher, subscriber, "after the first failover");
+
+            SimulatedNode successor = requireNonNull(cluster.leader(1));
+            if (successor.equals(followers.getLast())) {
+                // The subscriber would lose its connection.
+                return false;
+            }
+            successor.crash(/* powerCut= */ false);
+            Thread.sleep(Duration.ofSeconds(5));
+            assertDeliveredNext(publisher, subscriber, "after the second failover");
+            return true;
+        }
+    },
+
+    /**
      * A spare replaces an isolated voter. The voter returns just long enough for Ratis to report its removal, and cannot ask for the
      * reason. It must still become a spare later, instead of stopping.
      */
@@ -134,6 +180,12 @@ enum Scenario {
             }
         });
         return reached.get() ? REACHED : "this seed takes another schedule";
+    }
+
+    private static void assertDeliveredNext(RespConnection publisher, RespConnection subscriber, String payload)
+            throws IOException {
+        publisher.call("PUBLISH", "news", payload);
+        assertThat(subscriber.receive()).isEqualTo(List.of("message", "news", payload));
     }
 
     private static void isolate(

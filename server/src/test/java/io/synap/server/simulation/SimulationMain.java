@@ -134,7 +134,11 @@ final class SimulationMain {
             violation.printStackTrace(System.out);
             reportFailure(
                     run,
-                    String.valueOf(violation.getMessage()).lines().findFirst().orElse(""));
+                    String.valueOf(violation.getMessage())
+                            .strip()
+                            .lines()
+                            .findFirst()
+                            .orElse(""));
             write(run + ".trace", lines);
             write(run + ".threads", simulator.describeThreads());
         } finally {

@@ -1,5 +1,7 @@
 package io.synap.server.data.pubsub;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
@@ -24,6 +26,9 @@ import org.slf4j.LoggerFactory;
  * <p>Messages are filtered by a cached copy of that group's subscriptions, its {@link RemoteGroupInterest}. The copy
  * can be stale, so a message without a known subscriber is discarded only after a refresh. Such messages linger in the
  * batch, so that one refresh covers many of them.
+ *
+ * <p>Delivery is at most once. A batch with an unknown outcome is retried only at the same leader, because subscribers
+ * outlive a failover, and the leader's record of delivered batches does not.
  */
 final class PubSubShardGroupOutbox {
     /** Maximum size of the queue; above it, messages are dropped. */
@@ -38,6 +43,14 @@ final class PubSubShardGroupOutbox {
     private static final long WAIT_MILLIS_MAX = 5_000;
 
     private static final long IDLE_MILLIS = 1_000;
+
+    private static final int ATTEMPTS_MAX = 3;
+
+    /**
+     * After this time without a batch, a refresh precedes the next one. It finds the current leader, whereas a batch on
+     * the connection to a former leader would be dropped.
+     */
+    private static final long LEADER_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** The maximum linger time. It bounds the delay of a subscription's first messages if the invalidation was lost. */
     private static final long LINGER_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
@@ -67,6 +80,7 @@ final class PubSubShardGroupOutbox {
     // Confined to the sender thread.
     private final RemoteGroupInterest interest;
     private long lastBatchSequence;
+    private long lastBatchNanos = System.nanoTime();
     /** Whether the last batch succeeded. Only the first of consecutive failures is logged. */
     private boolean reachable = true;
 
@@ -104,8 +118,10 @@ final class PubSubShardGroupOutbox {
             List<ForwardedPubSubMessage> batch = nextBatch();
             try {
                 if (!batch.isEmpty()) {
-                    batch = interest.filterSubscribed(batch, interestOutdated.getAndSet(false));
+                    boolean wasIdle = System.nanoTime() - lastBatchNanos > LEADER_CHECK_NANOS;
+                    batch = interest.filterSubscribed(batch, interestOutdated.getAndSet(false) || wasIdle);
                     send(batch);
+                    lastBatchNanos = System.nanoTime();
                     reachable = true;
                 }
             } catch (RuntimeException e) {
@@ -178,6 +194,14 @@ final class PubSubShardGroupOutbox {
             throws InterruptedException {
         ForwardedBatch request = new ForwardedBatch(
                 senderId, batchSequence, granted != null, granted == null ? Map.of() : granted, batch);
-        return rpcClient.callWithRetry(() -> group, WAIT_MILLIS_MAX, PubSubRpcs.MESSAGES, () -> request);
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return rpcClient.callWithRetry(() -> group, WAIT_MILLIS_MAX, PubSubRpcs.MESSAGES, () -> request);
+            } catch (SynapException e) {
+                if (e.code() != ErrorCode.LEADER_LOST || attempt == ATTEMPTS_MAX || !interest.confirmSameLeader()) {
+                    throw e;
+                }
+            }
+        }
     }
 }

@@ -71,7 +71,7 @@ final class RemoteGroupInterest {
      * Returns the messages for which the group has subscribers, in their order. Refreshes the copy before it discards
      * any.
      *
-     * @param outdated whether the group has reported a change
+     * @param outdated whether the group has reported a change, or may have another leader
      * @throws SynapException NO_LEADER
      */
     List<ForwardedPubSubMessage> filterSubscribed(List<ForwardedPubSubMessage> batch, boolean outdated)
@@ -107,6 +107,13 @@ final class RemoteGroupInterest {
     private boolean wasSubscribedBefore(ChannelPattern pattern, ForwardedPubSubMessage message) {
         Long since = subscribedSinceNanos.get(pattern);
         return since != null && message.createdNanos() - since >= 0;
+    }
+
+    /** Refreshes the copy, and returns whether the leader is known to be the same as at the previous refresh. */
+    boolean confirmSameLeader() throws InterruptedException {
+        long previousEpoch = epoch;
+        refresh();
+        return epoch != 0 && epoch == previousEpoch;
     }
 
     private void refresh() throws InterruptedException {
