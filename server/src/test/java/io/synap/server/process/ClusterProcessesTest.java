@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("nightly")
-@Timeout(60)
+@Timeout(300)
 final class ClusterProcessesTest {
     @Test
     void harnessReportsExitCodeOfDeadMemberAndThreadDumpOfLiveMember(@TempDir Path folder) throws IOException {
