@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Its difference to the clock of the machine is in a file that both processes map. An agent gives this clock to the server.
  */
 public final class AdjustableWallClock {
-    private static final String SERVER = "io/synap/server/lifecycle/SynapServer";
+    private static final String PLATFORM = "io/synap/server/lifecycle/ServerPlatform";
 
     /** In the process of the server, its clock. */
     private static volatile Clock target = Clock.systemUTC();
@@ -85,14 +85,14 @@ public final class AdjustableWallClock {
             @Override
             public byte @Nullable [] transform(
                     ClassLoader loader, String name, Class<?> before, ProtectionDomain domain, byte[] code) {
-                return SERVER.equals(name) ? withThisClock(code) : null;
+                return PLATFORM.equals(name) ? withThisClock(code) : null;
             }
         });
     }
 
-    private static byte[] withThisClock(byte[] server) {
+    private static byte[] withThisClock(byte[] platform) {
         ClassFile format = ClassFile.of();
-        return format.transformClass(format.parse(server), ClassTransform.transformingMethodBodies((code, each) -> {
+        return format.transformClass(format.parse(platform), ClassTransform.transformingMethodBodies((code, each) -> {
             if (each instanceof InvokeInstruction call && call.name().equalsString("systemUTC")) {
                 code.invokestatic(ClassDesc.of(AdjustableWallClock.class.getName()), "systemUTC", call.typeSymbol());
             } else {
