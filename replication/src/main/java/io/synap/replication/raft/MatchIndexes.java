@@ -145,6 +145,13 @@ final class MatchIndexes {
         advance(REMOVED + member, highest());
     }
 
+    /** Returns a copy of the records of replaced and removed members. */
+    synchronized Map<String, Long> removalRecords() {
+        Map<String, Long> records = new TreeMap<>(indexes);
+        records.keySet().removeIf(key -> key.startsWith(CONFIRMED));
+        return records;
+    }
+
     /** Returns the highest recorded index, which is known to be committed; 0 if there is none. */
     synchronized long highest() {
         return indexes.values().stream().reduce(0L, Math::max);

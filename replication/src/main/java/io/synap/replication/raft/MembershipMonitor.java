@@ -261,7 +261,12 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     /** Merges the match indexes of another member, and returns the result. */
     MatchIndexList mergeMatchIndexesAndCheckRollback(MatchIndexList received) {
+        Map<String, Long> knownRemovals = matchIndexes.removalRecords();
         matchIndexes.merge(received);
+        if (!matchIndexes.removalRecords().equals(knownRemovals)) {
+            // The sender changes the configuration next, so the reason for that change must be durable first.
+            saveMatchIndexes(false);
+        }
         division().ifPresent(this::failIfRolledBack);
         return matchIndexes.toProto();
     }

@@ -130,6 +130,25 @@ enum Scenario {
         }
     },
 
+    /** All members lose power just after a spare has replaced a voter. That voter must still return as a spare. */
+    POWER_CUT_AFTER_REPLACEMENT {
+        @Override
+        boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception {
+            CountDownLatch replaced = whenTraced(trace, "has committed the configuration [a1, a2, a4]");
+            SimulatedNode voter = startThreeVotersAndASpare(cluster);
+            voter.crash(/* powerCut= */ true);
+            assertThat(replaced.await(1, TimeUnit.MINUTES))
+                    .as("the replacement")
+                    .isTrue();
+            cluster.nodes().stream()
+                    .filter(node -> !node.equals(voter))
+                    .forEach(node -> node.crash(/* powerCut= */ true));
+            cluster.nodes().forEach(SimulatedNode::start);
+            assertBecomesSpare(voter);
+            return true;
+        }
+    },
+
     /**
      * A spare replaces an isolated voter. The voter returns just long enough for Ratis to report its removal, and cannot ask for the
      * reason. It must still become a spare later, instead of stopping.
@@ -138,16 +157,8 @@ enum Scenario {
         @Override
         boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception {
 
-            CountDownLatch removalReported = new CountDownLatch(1);
-            trace.setListener(line -> {
-                if (line.message().contains("stops, because it is no voter")) {
-                    removalReported.countDown();
-                }
-            });
-            SimulatedNode voter = cluster.addGroup(3).getLast();
-            cluster.addNode(1, "cluster.spare=true", "cluster.replace_after_seconds=5");
-            cluster.start();
-            cluster.awaitReady(TIMEOUT);
+            CountDownLatch removalReported = whenTraced(trace, "stops, because it is no voter");
+            SimulatedNode voter = startThreeVotersAndASpare(cluster);
             long seed = SimulatedProcess.current().simulator().seed();
             isolate(network, cluster, voter, Duration.ofSeconds(25 + Math.floorMod(seed, 8)));
             if (!removalReported.await(10, TimeUnit.SECONDS)) {
@@ -155,10 +166,7 @@ enum Scenario {
                 return false;
             }
             isolate(network, cluster, voter, Duration.ofSeconds(15));
-            Thread.sleep(Duration.ofSeconds(30));
-            assertThat(ServerInternals.replicatedLog(requireNonNull(voter.server())))
-                    .as("the Raft log of a spare")
-                    .isNull();
+            assertBecomesSpare(voter);
             return true;
         }
     };
@@ -180,6 +188,32 @@ enum Scenario {
             }
         });
         return reached.get() ? REACHED : "this seed takes another schedule";
+    }
+
+    private static CountDownLatch whenTraced(Trace trace, String text) {
+        CountDownLatch traced = new CountDownLatch(1);
+        trace.setListener(line -> {
+            if (line.message().contains(text)) {
+                traced.countDown();
+            }
+        });
+        return traced;
+    }
+
+    /** Returns the last voter. */
+    private static SimulatedNode startThreeVotersAndASpare(SimulatedCluster cluster) throws InterruptedException {
+        SimulatedNode voter = cluster.addGroup(3).getLast();
+        cluster.addNode(1, "cluster.spare=true", "cluster.replace_after_seconds=5");
+        cluster.start();
+        cluster.awaitReady(TIMEOUT);
+        return voter;
+    }
+
+    private static void assertBecomesSpare(SimulatedNode voter) throws InterruptedException {
+        Thread.sleep(Duration.ofSeconds(30));
+        assertThat(ServerInternals.replicatedLog(requireNonNull(voter.server(), "the replaced voter has stopped")))
+                .as("the Raft log of a spare")
+                .isNull();
     }
 
     private static void assertDeliveredNext(RespConnection publisher, RespConnection subscriber, String payload)
