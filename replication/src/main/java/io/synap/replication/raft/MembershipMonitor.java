@@ -60,6 +60,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private final SpareNodeRegistry spares = new SpareNodeRegistry();
     private volatile @Nullable Task task;
     private volatile boolean isClosed;
+    private volatile Map<String, Long> savedRemovals = Map.of();
 
     /** The members whose match indexes have shown, since startup, that this member was not rolled back. */
     private final Set<RaftPeerId> rollbackCheckedWith = ConcurrentHashMap.newKeySet();
@@ -261,10 +262,10 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     /** Merges the match indexes of another member, and returns the result. */
     MatchIndexList mergeMatchIndexesAndCheckRollback(MatchIndexList received) {
-        Map<String, Long> knownRemovals = matchIndexes.removalRecords();
         matchIndexes.merge(received);
-        if (!matchIndexes.removalRecords().equals(knownRemovals)) {
-            // The sender changes the configuration next, so the reason for that change must be durable first.
+        if (!matchIndexes.removalRecords().equals(savedRemovals)) {
+            // The sender changes the configuration next, so save the reason for that change first. A failed write is
+            // only logged, because one bad disk must not prevent a replacement.
             saveMatchIndexes(false);
         }
         division().ifPresent(this::failIfRolledBack);
@@ -439,7 +440,9 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         try {
             if (!isClosed && localDivision.isPresent() && promotion.files().exists(raftFolder())) {
                 recordCommitIndexes(localDivision.get());
+                Map<String, Long> removals = matchIndexes.removalRecords();
                 matchIndexes.write(promotion.files(), raftFolder());
+                savedRemovals = removals;
             }
         } catch (IOException e) {
             LOG.warn("the match indexes cannot be stored: {}", e.getMessage());

@@ -11,7 +11,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
-/** Dispatches the membership and shard group RPCs that a member receives. Thread-safe; it does not block. */
+/**
+ * Dispatches the membership and shard group RPCs that a member receives. Thread-safe. It blocks only to save the record
+ * of a member's removal.
+ */
 final class MembershipRpcHandler {
     private final RoleListener roleListener;
     private final Function<@Nullable AppliedIndex, MemberStatus> memberStatus;
