@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -229,16 +230,20 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     @Override
     public <Q, R> R call(int group, ShardGroupRpc<Q, R> rpc, Q request) throws IOException {
+        return call(group, rpc, request, _ -> {});
+    }
+
+    private <Q, R> R call(int group, ShardGroupRpc<Q, R> rpc, Q request, LongConsumer beforeSend) throws IOException {
         LinkedBlockingDeque<ShardLeaderClient> pool =
                 idleClients.computeIfAbsent(group, _ -> new LinkedBlockingDeque<>(IDLE_CLIENTS_MAX));
         ShardLeaderClient client =
                 Objects.requireNonNullElseGet(pool.pollFirst(), () -> clientFactory.leaderClient(group, TIMEOUT));
         try {
-            R response = client.call(rpc, request);
+            R response = client.call(rpc, request, beforeSend);
             release(client, pool);
             return response;
         } catch (RuntimeException e) {
-            // The handler has responded with an error, so the connection is intact.
+            // The handler has responded with an error, or nothing was sent, so the connection is intact.
             release(client, pool);
             throw e;
         } catch (IOException e) {
@@ -264,7 +269,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
      * @param group supplies the target group for each attempt; 0 while there is none
      * @param request called for each attempt
      * @throws SynapException NO_LEADER if there is no response within the timeout; LEADER_LOST if the outcome of an RPC
-     *     that is not retryable is unknown
+     *     is unknown, and it must not be retried
      */
     public <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException {
@@ -386,6 +391,9 @@ public final class ShardGroupRpcClient implements ScatterGather {
         private final Deadline deadline;
         private SynapException lastFailure = new SynapException(ErrorCode.SHARD_MOVING);
 
+        /** The term of the leader to which the last attempt was sent; 0 before the first. */
+        private long sentInTerm;
+
         Retries(long timeoutMillis) {
             deadline = node.scheduler().deadline(Duration.ofMillis(timeoutMillis));
         }
@@ -402,7 +410,9 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 throw new SynapException(ErrorCode.SHUTTING_DOWN);
             }
             try {
-                return group == 0 ? null : ShardGroupRpcClient.this.call(group, rpc, request.get());
+                return group == 0
+                        ? null
+                        : ShardGroupRpcClient.this.call(group, rpc, request.get(), term -> checkTerm(rpc, term));
             } catch (RpcRefusedException e) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, describeRefusal(group, rpc, e));
             } catch (IOException e) {
@@ -420,6 +430,15 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 }
             }
             return null;
+        }
+
+        private void checkTerm(ShardGroupRpc<?, ?> rpc, long term) {
+            if (rpc.idempotence() == ShardGroupRpc.Idempotence.DEDUPLICATED_IN_TERM
+                    && sentInTerm != 0
+                    && sentInTerm != term) {
+                throw new SynapException(ErrorCode.LEADER_LOST);
+            }
+            sentInTerm = term;
         }
 
         private String describeRefusal(int group, ShardGroupRpc<?, ?> rpc, RpcRefusedException refusal) {

@@ -1,6 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.ShardGroupRpcConnection;
 import io.synap.replication.raft.TlsFailureLogger;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,9 @@ public final class ShardLeaderClient implements Closeable {
     private final Supplier<ClusterTopology> topology;
     private final Duration timeout;
     private @Nullable ShardGroupRpcConnection connection;
+
+    /** The term of the leader when the connection to it was opened. */
+    private long leaderTerm;
 
     /**
      * Blocks the requests of a group that runs on copied data, such as a restored backup. Null for the clients that add
@@ -78,9 +83,16 @@ public final class ShardLeaderClient implements Closeable {
      * @throws SynapException the handler's exception, if the RPC has an error code
      */
     public <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request) throws IOException {
+        return call(rpc, request, _ -> {});
+    }
+
+    /** Like {@link #call(ShardGroupRpc, Object)}. {@code beforeSend} receives the leader's term, and may throw. */
+    <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request, LongConsumer beforeSend) throws IOException {
         if (guard != null) {
             guard.admit(targetGroup, rpc, this);
         }
+        var _ = connection();
+        beforeSend.accept(leaderTerm);
         return send(rpc, request);
     }
 
@@ -133,11 +145,12 @@ public final class ShardLeaderClient implements Closeable {
                 + " has no leader, or does not answer; names and addresses are those of its cluster.nodes");
         for (ClusterMember candidate : candidates) {
             try {
-                String leader = groupClient.discoverAndAdoptCluster(candidate) == RaftGroupClient.BootstrapStage.EXISTS
-                        ? groupClient.fetchClusterStatus().leader()
-                        : "";
-                if (!leader.isEmpty()) {
-                    return groupClient.connect(leader, timeout);
+                if (groupClient.discoverAndAdoptCluster(candidate) == RaftGroupClient.BootstrapStage.EXISTS) {
+                    ClusterStatus status = groupClient.fetchClusterStatus();
+                    if (!status.leader().isEmpty()) {
+                        leaderTerm = status.term();
+                        return groupClient.connect(status.leader(), timeout);
+                    }
                 }
             } catch (IOException
                     | IllegalArgumentException

@@ -34,6 +34,8 @@ public record ShardGroupRpc<Q, R>(
         IDEMPOTENT,
         /** The request has an attempt number or a sequence, by which the handler ignores a delayed duplicate. */
         DEDUPLICATED,
+        /** Only the leader that has received the original ignores a duplicate. It is never retried in another term. */
+        DEDUPLICATED_IN_TERM,
         /** A duplicate takes effect again, which is better than losing the request. */
         AT_LEAST_ONCE,
         /** A duplicate could take effect again, or fail although the original has succeeded. It is never retried. */

@@ -62,13 +62,10 @@ final class PubSubRpcs {
     private static final RpcCodec<List<InterestEntry>> ENTRIES =
             fields(InterestEntry.class, PATTERN, INT64).list();
 
-    /**
-     * Returns the indexes of the messages for which each queue group requests a grant; none after the delivery. Only the
-     * leader that has delivered a batch recognizes its duplicate, so the outbox decides about retries.
-     */
+    /** Returns the indexes of the messages for which each queue group requests a grant; none after the delivery. */
     static final ShardGroupRpc<ForwardedBatch, Map<String, BitSet>> MESSAGES = ShardGroupRpc.of(
             "messages",
-            Idempotence.AT_MOST_ONCE,
+            Idempotence.DEDUPLICATED_IN_TERM,
             fields(ForwardedBatch.class, INT64, INT64, BOOLEAN, INDEXES, MESSAGE.list()),
             INDEXES);
 

@@ -1,7 +1,5 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
@@ -43,8 +41,6 @@ final class PubSubShardGroupOutbox {
     private static final long WAIT_MILLIS_MAX = 5_000;
 
     private static final long IDLE_MILLIS = 1_000;
-
-    private static final int ATTEMPTS_MAX = 3;
 
     /**
      * After this time without a batch, a refresh precedes the next one. It finds the current leader, whereas a batch on
@@ -119,7 +115,8 @@ final class PubSubShardGroupOutbox {
             try {
                 if (!batch.isEmpty()) {
                     boolean wasIdle = System.nanoTime() - lastBatchNanos > LEADER_CHECK_NANOS;
-                    batch = interest.filterSubscribed(batch, interestOutdated.getAndSet(false) || wasIdle);
+                    batch = interest.filterSubscribed(
+                            batch, interestOutdated.getAndSet(false) || (wasIdle && interest.isSupported()));
                     send(batch);
                     lastBatchNanos = System.nanoTime();
                     reachable = true;
@@ -194,14 +191,6 @@ final class PubSubShardGroupOutbox {
             throws InterruptedException {
         ForwardedBatch request = new ForwardedBatch(
                 senderId, batchSequence, granted != null, granted == null ? Map.of() : granted, batch);
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return rpcClient.callWithRetry(() -> group, WAIT_MILLIS_MAX, PubSubRpcs.MESSAGES, () -> request);
-            } catch (SynapException e) {
-                if (e.code() != ErrorCode.LEADER_LOST || attempt == ATTEMPTS_MAX || !interest.confirmSameLeader()) {
-                    throw e;
-                }
-            }
-        }
+        return rpcClient.callWithRetry(() -> group, WAIT_MILLIS_MAX, PubSubRpcs.MESSAGES, () -> request);
     }
 }

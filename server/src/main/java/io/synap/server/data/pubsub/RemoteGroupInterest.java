@@ -55,6 +55,7 @@ final class RemoteGroupInterest {
     private long epoch;
 
     private long version;
+    private boolean supported;
     private long refreshedNanos = System.nanoTime();
 
     /**
@@ -109,11 +110,9 @@ final class RemoteGroupInterest {
         return since != null && message.createdNanos() - since >= 0;
     }
 
-    /** Refreshes the copy, and returns whether the leader is known to be the same as at the previous refresh. */
-    boolean confirmSameLeader() throws InterruptedException {
-        long previousEpoch = epoch;
-        refresh();
-        return epoch != 0 && epoch == previousEpoch;
+    /** Whether the group's version had the RPC at the last refresh. A refused RPC closes its connection. */
+    boolean isSupported() {
+        return supported;
     }
 
     private void refresh() throws InterruptedException {
@@ -121,11 +120,13 @@ final class RemoteGroupInterest {
         try {
             rpc.call(new InterestRequest(localGroup, epoch, version))
                     .ifPresentOrElse(this::apply, this::forwardEverything);
+            supported = true;
         } catch (SynapException e) {
             if (e.code() != ErrorCode.NOT_SUPPORTED) {
                 throw e;
             }
             // The group runs a version without this RPC.
+            supported = false;
             forwardEverything();
         }
     }
