@@ -40,7 +40,7 @@ public final class PauseAgent {
         if (!pauses.hasTermGuard()) {
             hooks.add(new Hook(
                     "io/synap/replication/raft/RaftTermGuard",
-                    "wrap",
+                    "wrap(Lorg/apache/ratis/server/RaftServer;)",
                     code -> code.aload(1).areturn()));
         }
         return hooks;
