@@ -119,8 +119,10 @@ public final class ConvergenceCheck {
 
     private List<Integer> servingGroups(int shard) {
         return deployment.members().stream()
-                .filter(node -> node.dataNode() instanceof DataNode data
-                        && data.engine().shard(shard).isServed())
+                .filter(node -> {
+                    DataNode data = node.dataNode();
+                    return data != null && data.engine().shard(shard).isServed();
+                })
                 .map(SimulatedNode::group)
                 .distinct()
                 .toList();

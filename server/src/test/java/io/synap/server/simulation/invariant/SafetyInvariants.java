@@ -135,10 +135,11 @@ public final class SafetyInvariants {
 
     /** A late message could renew the lease, so the check is repeated until the former leader steps down. */
     private void watchFormerLease(SimulatedNode former, Leader leader) throws InterruptedException {
-        while (!SimulatedProcess.current().isCrashed()
-                && former.isLeader()
-                && ServerProbe.of(former) instanceof ServerProbe probe
-                && probe.leaderTerm() < leader.term()) {
+        while (!SimulatedProcess.current().isCrashed() && former.isLeader()) {
+            ServerProbe probe = ServerProbe.of(former);
+            if (probe == null || probe.leaderTerm() >= leader.term()) {
+                return;
+            }
             if (probe.holdsLease()) {
                 fail(former + " holds a read lease, while " + leader.node() + " accepts writes in term "
                         + leader.term());
