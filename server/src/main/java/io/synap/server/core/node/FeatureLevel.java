@@ -53,6 +53,9 @@ public final class FeatureLevel {
      */
     public static final int MEMBER_SESSIONS = 8;
 
+    /** The level from which a shard group executes commands, reports subscriptions and stores access records for others. */
+    public static final int REMOTE_COMMANDS = 8;
+
     /** The level from which a member tells the leader its own ID of each Redis connection that it relays. */
     public static final int RELAYED_CLIENT_IDS = 8;
 

@@ -180,6 +180,11 @@ public final class ShardGroupTopology {
         return featureLevel(group) >= level;
     }
 
+    /** Like {@link #supportsLevel}, but also true for a group that has not responded since this node started. */
+    public boolean maySupportLevel(int group, int level) {
+        return supportsLevel(group, level) || (group != ownGroup && !reportedLevels.containsKey(group));
+    }
+
     /** Whether all other groups are known to understand a feature level. */
     public boolean otherGroupsSupportLevel(int level) {
         return otherGroupNumbers.stream().allMatch(group -> supportsLevel(group, level));

@@ -6,6 +6,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message that is forwarded to the other shard groups. It tracks which queue groups have already received it.
@@ -14,6 +15,7 @@ import java.util.List;
 final class ForwardedPubSubMessage {
     private final PubSubMessage message;
     private final boolean sharded;
+    private final @Nullable RemoteReceiverCount receivers;
     private final long createdNanos = System.nanoTime();
 
     /** The {@link PubSubQueueGroup#key} of each queue group that has a receiver for the message. Guarded by this. */
@@ -21,6 +23,12 @@ final class ForwardedPubSubMessage {
 
     /** @param sharded whether the message is for a shard channel ({@code SPUBLISH}) */
     ForwardedPubSubMessage(PubSubMessage message, boolean sharded) {
+        this(message, sharded, null);
+    }
+
+    /** @param receivers null unless the publisher waits for the number of receivers */
+    ForwardedPubSubMessage(PubSubMessage message, boolean sharded, @Nullable RemoteReceiverCount receivers) {
+        this.receivers = receivers;
         this.message = message;
         this.sharded = sharded;
     }
@@ -31,6 +39,17 @@ final class ForwardedPubSubMessage {
 
     boolean isSharded() {
         return sharded;
+    }
+
+    boolean isAwaited() {
+        return receivers != null;
+    }
+
+    /** See {@link RemoteReceiverCount#report}. */
+    void reportReceivers(int group, int count) {
+        if (receivers != null) {
+            receivers.report(group, count);
+        }
     }
 
     long createdNanos() {

@@ -11,6 +11,8 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -214,6 +216,19 @@ public final class PubSubDispatcher {
         return publishToRoute(message, slot);
     }
 
+    /** Publishes a client's message, and returns the number of its receivers in all shard groups. */
+    CompletionStage<Integer> publishAndCount(PubSubMessage message, PubSubShardGroupBridge bridge) {
+        int slot = resolveRouteSlot(message.channel(), /* sharded= */ false);
+        countPublished(slot);
+        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, routeAt(slot));
+        RemoteReceiverCount remote = bridge.newReceiverCount();
+        bridge.forward(delivery, remote);
+        int local = sendInThisGroup(delivery);
+        return remote == null
+                ? CompletableFuture.completedFuture(local)
+                : remote.total(executor).thenApply(count -> local + count);
+    }
+
     private void countPublished(int slot) {
         addAsSingleWriter(published, 1);
         counters.recordPublished(counterIndexes[slot]);
@@ -296,6 +311,10 @@ public final class PubSubDispatcher {
      */
     private int send(RoutedPubSubMessage delivery) {
         pubSub.forwardToOtherShardGroups(delivery);
+        return sendInThisGroup(delivery);
+    }
+
+    private int sendInThisGroup(RoutedPubSubMessage delivery) {
         for (PubSubDispatcher dispatcher : pubSub.dispatchers()) {
             if (!delivery.hasReceiverOn(dispatcher)) {
                 continue;

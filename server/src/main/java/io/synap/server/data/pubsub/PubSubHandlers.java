@@ -11,6 +11,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -23,7 +24,10 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that publish messages and describe channels. Confined to one event loop. */
@@ -76,9 +80,21 @@ final class PubSubHandlers {
         byte[] payload = payload(fields, value);
         Map<String, String> metadata = metadata(fields.find(PubSubDescriptors.METADATA), payload.length);
         PubSubMessage message = pubSub.createMessage(name, payload, value != null && value.isTextual(), metadata);
-        int matched = pubSub.publish(message);
+        PubSubShardGroupBridge bridge = pubSub.activeBridge();
+        // The server's own client ignores the count, so it does not wait for the other groups.
+        if (bridge == null || call.identity().equals(ClientIdentity.SERVER)) {
+            writePublished(call, message.id(), name, pubSub.publish(message));
+        } else {
+            long id = message.id();
+            call.await(
+                    pubSub.dispatcher(pubSub.currentExecutor()).publishAndCount(message, bridge),
+                    matched -> writePublished(call, id, name, matched));
+        }
+    }
+
+    private void writePublished(CommandCall call, long id, byte[] name, int matched) {
         ResultEncoder out = call.out().beginObject();
-        out.name("message_id").text(Long.toString(message.id()));
+        out.name("message_id").text(Long.toString(id));
         ChannelMessageEvent.channel(out, "topic", name, scratch);
         out.name("subscribers_matched").number(matched).endObject();
     }
@@ -119,29 +135,48 @@ final class PubSubHandlers {
         return metadata;
     }
 
+    /** Responds when the other shard groups have reported, or at once if there are none. */
+    private void withOtherGroups(
+            CommandCall call, Optional<ChannelPattern> filter, Consumer<SubscriptionReport> reply) {
+        PubSubShardGroupBridge bridge = pubSub.activeBridge();
+        if (bridge == null) {
+            reply.accept(SubscriptionReport.EMPTY);
+        } else {
+            call.await(bridge.gatherReports(filter), reply);
+        }
+    }
+
     void stats(CommandCall call) {
-        int patterns = pubSub.patternCount();
+        withOtherGroups(call, Optional.empty(), others -> writeStats(call, others));
+    }
+
+    private void writeStats(CommandCall call, SubscriptionReport others) {
+        long channels = others.absentFrom(pubSub.index(), /* exact= */ true).count() + others.omittedChannels();
+        long wildcards = others.absentFrom(pubSub.index(), /* exact= */ false).count() + others.omittedWildcards();
         call.out()
                 .beginObject()
                 .name("total_topics")
-                .number(pubSub.channelCount(false))
+                .number(pubSub.channelCount(false) + channels)
                 .name("total_subscribers")
-                .number(pubSub.subscriptionCount())
+                .number(pubSub.subscriptionCount() + others.subscriptions())
                 .name("total_wildcard_subscriptions")
-                .number(patterns)
+                .number(pubSub.patternCount() + wildcards)
                 .name("messages_published")
-                .number(pubSub.publishedCount())
+                .number(pubSub.publishedCount() + others.published())
                 .name("messages_delivered")
-                .number(pubSub.deliveryCount())
+                .number(pubSub.deliveryCount() + others.delivered())
                 .name("slow_consumers")
-                .number(pubSub.slowConsumerCount())
+                .number(pubSub.slowConsumerCount() + others.slowConsumers())
                 .endObject();
     }
 
     /** Lists the names of channels with subscribers. */
     void topics(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits.listMax(), limits);
-        List<byte[]> names = matchingChannels(call);
+        withMatchingChannels(call, (names, _) -> writeTopics(call, names, limit));
+    }
+
+    private static void writeTopics(CommandCall call, List<byte[]> names, int limit) {
         ResultEncoder out = call.out().beginObject().name("topics").beginArray();
         for (byte[] name : firstSorted(names, limit)) {
             out.text(BinaryNameEscaper.escape(name));
@@ -152,9 +187,13 @@ final class PubSubHandlers {
     /** Lists channels like {@link #topics}, in pages and with the subscription count of each channel. */
     private void list(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits);
-        List<byte[]> names = matchingChannels(call);
-        int total = names.size();
         String cursor = call.arguments().textOrNull(CommonCommandFields.CURSOR);
+        withMatchingChannels(call, (names, others) -> writePage(call, names, others, cursor, limit));
+    }
+
+    private void writePage(
+            CommandCall call, List<byte[]> names, SubscriptionReport others, @Nullable String cursor, int limit) {
+        int total = names.size();
         if (cursor != null) {
             byte[] last = decodeCursor(cursor);
             names.removeIf(name -> Arrays.compareUnsigned(name, last) <= 0);
@@ -164,9 +203,7 @@ final class PubSubHandlers {
         for (byte[] name : page) {
             out.beginObject();
             ChannelMessageEvent.channel(out, "channel", name, scratch);
-            out.name("subscriptions")
-                    .number(pubSub.channelSubscriptionCount(name, /* sharded= */ false))
-                    .endObject();
+            out.name("subscriptions").number(subscriptionCount(name, others)).endObject();
         }
         String next =
                 names.size() > limit ? Base64.getUrlEncoder().withoutPadding().encodeToString(page.getLast()) : null;
@@ -205,23 +242,37 @@ final class PubSubHandlers {
         return sorted;
     }
 
-    /** Returns the channels that the client may see, filtered by the {@code match} glob if there is one. */
-    private List<byte[]> matchingChannels(CommandCall call) {
+    /** Responds with the channels that the client may see, filtered by the {@code match} glob if there is one. */
+    private void withMatchingChannels(CommandCall call, BiConsumer<List<byte[]>, SubscriptionReport> reply) {
         String match = call.arguments().textOrNull(PubSubDescriptors.MATCH);
-        Glob glob = match == null ? null : new Glob(match.getBytes(StandardCharsets.UTF_8));
+        byte[] pattern = (match == null ? "*" : match).getBytes(StandardCharsets.UTF_8);
+        Glob glob = match == null ? null : new Glob(pattern);
         ResourceAccessFilter allowed = call.accessFilter();
-        List<byte[]> names = pubSub.channels(glob, /* sharded= */ false);
-        names.removeIf(name -> !allowed.contains(scratch.set(name)));
-        return names;
+        withOtherGroups(call, Optional.of(ChannelPattern.glob(pattern)), others -> {
+            if (others.omittedChannels() > 0) {
+                throw new SynapException(
+                        ErrorCode.REPLY_TOO_LARGE,
+                        "the groups of the cluster have too many channels for one list; narrow it with 'match'");
+            }
+            List<byte[]> names = pubSub.channels(glob, /* sharded= */ false);
+            others.absentFrom(pubSub.index(), /* exact= */ true).forEach(remote -> names.add(remote.bytes()));
+            names.removeIf(name -> !allowed.contains(scratch.set(name)));
+            reply.accept(names, others);
+        });
     }
 
     /** Returns the number of subscribers to a channel by its name. */
     void info(CommandCall call) {
         byte[] name = channel(call);
-        ResultEncoder out = call.out().beginObject();
-        ChannelMessageEvent.channel(out, "topic", name, scratch);
-        out.name("subscriber_count")
-                .number(pubSub.channelSubscriptionCount(name, /* sharded= */ false))
-                .endObject();
+        withOtherGroups(call, Optional.of(ChannelPattern.channel(name)), others -> {
+            ResultEncoder out = call.out().beginObject();
+            ChannelMessageEvent.channel(out, "topic", name, scratch);
+            out.name("subscriber_count").number(subscriptionCount(name, others)).endObject();
+        });
+    }
+
+    private int subscriptionCount(byte[] name, SubscriptionReport others) {
+        return pubSub.channelSubscriptionCount(name, /* sharded= */ false)
+                + others.patterns().getOrDefault(ChannelPattern.channel(name), 0);
     }
 }

@@ -8,6 +8,7 @@ import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import static io.synap.server.core.rpc.RpcCodec.STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
@@ -34,6 +35,21 @@ final class PubSubRpcs {
             boolean hasGrants,
             Map<String, BitSet> grants,
             List<ForwardedPubSubMessage> messages) {}
+
+    /**
+     * The response to a batch.
+     *
+     * @param requestedGrants the indexes of the messages for which each queue group requests a grant; none after the delivery
+     * @param receivers the number of receivers of each message, if this request has delivered them. Earlier versions omit it
+     */
+    record BatchResponse(Map<String, BitSet> requestedGrants, List<Integer> receivers) {}
+
+    /**
+     * Selects the patterns of a {@link SubscriptionReport}.
+     *
+     * @param filter one channel, or a glob of channels; empty for all channels and wildcard patterns
+     */
+    record ReportRequest(Optional<ChannelPattern> filter, long bytesMax) {}
 
     /** The sender's group, and the epoch and version of its copy of the receiver's interest. */
     record InterestRequest(int group, long epoch, long version) {}
@@ -62,12 +78,11 @@ final class PubSubRpcs {
     private static final RpcCodec<List<InterestEntry>> ENTRIES =
             fields(InterestEntry.class, PATTERN, INT64).list();
 
-    /** Returns the indexes of the messages for which each queue group requests a grant; none after the delivery. */
-    static final ShardGroupRpc<ForwardedBatch, Map<String, BitSet>> MESSAGES = ShardGroupRpc.of(
+    static final ShardGroupRpc<ForwardedBatch, BatchResponse> MESSAGES = ShardGroupRpc.of(
             "messages",
             Idempotence.DEDUPLICATED_IN_TERM,
             fields(ForwardedBatch.class, INT64, INT64, BOOLEAN, INDEXES, MESSAGE.list()),
-            INDEXES);
+            fields(BatchResponse.class, INDEXES, INT32.untilEnd()));
 
     /** Returns no update if the receiver has too many patterns to list, and so needs every message. */
     static final ShardGroupRpc<InterestRequest, Optional<InterestUpdate>> INTEREST = ShardGroupRpc.of(
@@ -79,6 +94,21 @@ final class PubSubRpcs {
     /** Invalidates the receiver's copy of the interest of the group with this number. */
     static final ShardGroupRpc<Integer, NoBody> INTEREST_CHANGED =
             ShardGroupRpc.of("interest changed", Idempotence.IDEMPOTENT, INT32, NO_BODY);
+
+    static final ShardGroupRpc<ReportRequest, SubscriptionReport> REPORT = ShardGroupRpc.of(
+                    "report subscriptions",
+                    Idempotence.IDEMPOTENT,
+                    fields(ReportRequest.class, PATTERN.withPresenceFlag(), INT64),
+                    fields(
+                            SubscriptionReport.class,
+                            INT64,
+                            INT64,
+                            INT64,
+                            INT64,
+                            INT32,
+                            INT32,
+                            RpcCodec.mapOf(PATTERN, INT32)))
+            .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
 
     private PubSubRpcs() {}
 

@@ -402,6 +402,12 @@ public final class PubSubService {
         bridge = clusterBridge;
     }
 
+    /** Null unless there are other shard groups. */
+    @Nullable
+    PubSubShardGroupBridge activeBridge() {
+        return hasOtherShardGroups() ? bridge : null;
+    }
+
     /** Whether a message can have receivers in other shard groups. */
     boolean hasOtherShardGroups() {
         PubSubShardGroupBridge currentBridge = bridge;
@@ -414,7 +420,7 @@ public final class PubSubService {
         if (currentBridge != null
                 && currentBridge.hasOtherGroups()
                 && !delivery.message().isServerNotification()) {
-            currentBridge.forward(delivery);
+            currentBridge.forward(delivery, null);
         }
     }
 

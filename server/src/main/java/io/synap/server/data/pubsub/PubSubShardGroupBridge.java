@@ -2,8 +2,11 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.data.pubsub.PubSubRpcs.BatchResponse;
 import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,11 +16,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,6 +81,10 @@ public final class PubSubShardGroupBridge {
             }
             return NoBody.INSTANCE;
         });
+        rpcClient.registerHandler(PubSubRpcs.REPORT, request -> {
+            bridge.awaitSubscribers();
+            return SubscriptionReport.of(pubSub, request);
+        });
         pubSub.setBridge(bridge);
     }
 
@@ -115,10 +126,39 @@ public final class PubSubShardGroupBridge {
         return !topology.otherGroups().isEmpty();
     }
 
+    /** Returns a count that awaits the other groups that have a leader; null if there is none. */
+    @Nullable
+    RemoteReceiverCount newReceiverCount() {
+        List<Integer> groups = reportingGroups()
+                .filter(group -> topology.leader(group) != null)
+                .toList();
+        return groups.isEmpty() ? null : new RemoteReceiverCount(groups);
+    }
+
+    /** Merges the reports of the other groups. Does not block. */
+    CompletionStage<SubscriptionReport> gatherReports(Optional<ChannelPattern> filter) {
+        List<Integer> groups = reportingGroups().toList();
+        return rpcClient.start(_ -> {
+            SubscriptionReport sum = SubscriptionReport.EMPTY;
+            for (int group : groups) {
+                var request = new PubSubRpcs.ReportRequest(filter, SubscriptionReport.BYTES_MAX / groups.size());
+                sum = sum.plus(rpcClient.callWithRetry(
+                        () -> group, LeaderTracker.LEADER_WAIT_MILLIS_MAX, PubSubRpcs.REPORT, () -> request));
+            }
+            return sum;
+        });
+    }
+
+    private Stream<Integer> reportingGroups() {
+        return topology.otherGroups().stream()
+                .filter(group -> topology.maySupportLevel(group, FeatureLevel.REMOTE_COMMANDS)
+                        && !topology.recognition().isCopyFor(group));
+    }
+
     /** Enqueues a locally published message for all other shard groups. Does not block. */
-    void forward(RoutedPubSubMessage delivery) {
+    void forward(RoutedPubSubMessage delivery, @Nullable RemoteReceiverCount receivers) {
         ForwardedPubSubMessage message = new ForwardedPubSubMessage(
-                delivery.message(), delivery.channelSubscribers().isSharded());
+                delivery.message(), delivery.channelSubscribers().isSharded(), receivers);
         // A queue group that has a local receiver must not be granted the message in another shard group.
         for (PubSubSubscription subscription : delivery.chosen()) {
             var _ = message.claim(
@@ -142,10 +182,10 @@ public final class PubSubShardGroupBridge {
      * Handles a batch from another shard group. Delivers it, unless it is a duplicate or local queue groups need grants
      * first.
      */
-    private synchronized Map<String, BitSet> receive(ForwardedBatch batch) throws InterruptedException {
+    private synchronized BatchResponse receive(ForwardedBatch batch) throws InterruptedException {
         awaitSubscribers();
         if (batch.sequence() <= lastBatchBySender.getOrDefault(batch.senderId(), 0L)) {
-            return Map.of();
+            return new BatchResponse(Map.of(), List.of());
         }
         Map<String, BitSet> requested = new HashMap<>();
         List<RoutedPubSubMessage> deliveries = new ArrayList<>();
@@ -167,13 +207,16 @@ public final class PubSubShardGroupBridge {
                 return indexes != null && indexes.get(index);
             }));
         }
+        List<Integer> receivers = List.of();
         if (requested.isEmpty()) {
+            // Count first, because a subscriber may unsubscribe as soon as it has the message.
+            receivers = deliveries.stream().map(RoutedPubSubMessage::receivers).toList();
             deliveries.forEach(pubSub::deliver);
             lastBatchBySender.putLast(batch.senderId(), batch.sequence());
             if (lastBatchBySender.size() > SENDERS_MAX) {
                 var _ = lastBatchBySender.pollFirstEntry();
             }
         }
-        return requested;
+        return new BatchResponse(requested, receivers);
     }
 }

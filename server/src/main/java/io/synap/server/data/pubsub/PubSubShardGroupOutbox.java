@@ -2,6 +2,7 @@ package io.synap.server.data.pubsub;
 
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.data.pubsub.PubSubRpcs.BatchResponse;
 import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -104,6 +105,7 @@ final class PubSubShardGroupOutbox {
         boolean fits = before == 0 || before + size <= BYTES_MAX;
         if (!fits || !queue.offer(message)) {
             queuedBytes.addAndGet(-size);
+            message.reportReceivers(group, 0);
             pubSub.countDropped(MessageDropReason.OTHER_GROUP, 1);
         }
     }
@@ -111,7 +113,8 @@ final class PubSubShardGroupOutbox {
     /** Sends until the group is removed from the cluster, or the server stops. */
     void run() throws InterruptedException {
         while (!rpcClient.isClosed() && rpcClient.node().groups().otherGroups().contains(group)) {
-            List<ForwardedPubSubMessage> batch = nextBatch();
+            List<ForwardedPubSubMessage> dequeued = nextBatch();
+            List<ForwardedPubSubMessage> batch = dequeued;
             try {
                 if (!batch.isEmpty()) {
                     boolean wasIdle = System.nanoTime() - lastBatchNanos > LEADER_CHECK_NANOS;
@@ -128,6 +131,7 @@ final class PubSubShardGroupOutbox {
                 }
                 reachable = false;
             }
+            dequeued.forEach(message -> message.reportReceivers(group, 0));
         }
     }
 
@@ -135,7 +139,7 @@ final class PubSubShardGroupOutbox {
     private List<ForwardedPubSubMessage> nextBatch() throws InterruptedException {
         List<ForwardedPubSubMessage> batch = new ArrayList<>();
         long batchBytes = 0;
-        boolean hasSubscriber = false;
+        boolean isUrgent = false;
         ForwardedPubSubMessage next = queue.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
         long oldestNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX);
         while (next != null) {
@@ -147,11 +151,12 @@ final class PubSubShardGroupOutbox {
                 } else {
                     batch.add(next);
                     batchBytes += size;
-                    hasSubscriber = hasSubscriber || interest.hasSubscriber(next);
+                    isUrgent = isUrgent || next.isAwaited() || interest.hasSubscriber(next);
                 }
             }
-            // Wait for more messages only while none in the batch has a known subscriber and no refresh is due.
-            long lingerNanos = hasSubscriber || batch.isEmpty() || interestOutdated.get()
+            // Wait for more messages only while none in the batch has a known subscriber or a waiting publisher, and no
+            // refresh is due.
+            long lingerNanos = isUrgent || batch.isEmpty() || interestOutdated.get()
                     ? 0
                     : batch.getFirst().createdNanos() + LINGER_NANOS_MAX - System.nanoTime();
             boolean isFull = batchBytes >= BATCH_BYTES || batch.size() >= BATCH_MESSAGES_MAX;
@@ -170,23 +175,27 @@ final class PubSubShardGroupOutbox {
             return;
         }
         long batchSequence = ++lastBatchSequence;
-        Map<String, BitSet> requested = callWithBatch(batch, batchSequence, null);
+        BatchResponse response = callWithBatch(batch, batchSequence, null);
+        Map<String, BitSet> requested = response.requestedGrants();
         if (!requested.isEmpty()) {
             requested.forEach((queueGroup, indexes) -> {
                 for (int index = indexes.nextSetBit(0); index >= 0; index = indexes.nextSetBit(index + 1)) {
                     indexes.set(index, batch.get(index).claim(queueGroup));
                 }
             });
-            var _ = callWithBatch(batch, batchSequence, requested);
+            response = callWithBatch(batch, batchSequence, requested);
+        }
+        for (int index = 0; index < response.receivers().size(); index++) {
+            batch.get(index).reportReceivers(group, response.receivers().get(index));
         }
     }
 
     /**
-     * Sends a batch, and returns the message indexes for which each queue group requests a grant.
+     * Sends a batch until the group responds.
      *
      * @param granted the granted indexes by queue group; null on the first attempt
      */
-    private Map<String, BitSet> callWithBatch(
+    private BatchResponse callWithBatch(
             List<ForwardedPubSubMessage> batch, long batchSequence, @Nullable Map<String, BitSet> granted)
             throws InterruptedException {
         ForwardedBatch request = new ForwardedBatch(

@@ -181,6 +181,11 @@ final class SubscriptionIndex {
                 wildcards.stream());
     }
 
+    /** Whether this is one of the {@link #patterns}. */
+    boolean contains(ChannelPattern pattern) {
+        return pattern.isExact() ? get(pattern) != null : wildcards.contains(pattern);
+    }
+
     /** The sum of {@link ChannelPattern#heapBytes} over the {@link #patterns}. */
     long patternBytes() {
         return patternBytes;
