@@ -17,7 +17,6 @@ import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExtensionMemoryBudget;
 import io.synap.server.core.security.AuditLog;
-import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.socket.ProxyEnvironment;
 import io.synap.server.lifecycle.extension.ExtensionCaller;
 import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
@@ -130,7 +129,7 @@ public final class ExtensionWiring implements AutoCloseable {
         if (endpoint == null) {
             endpoint = new EmbeddedEndpoint(handlerDependencies, () -> CommandMetricsRecorder.NONE, SUBSCRIPTIONS_MAX);
         }
-        return SynapClient.over(endpoint.newTransport(ClientIdentity.SERVER), new ClientOptions());
+        return SynapClient.over(endpoint.newServerTransport(ExtensionHost.EXTENSION_SHARD), new ClientOptions());
     }
 
     /** No extension executes a command after this method has returned. */

@@ -28,6 +28,8 @@ import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import io.synap.server.data.stream.subscription.RemotePartitionReader;
 import io.synap.server.data.topic.SharedTopicCoordinator;
 import io.synap.server.data.topic.json.TopicListScatterGather;
+import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.transport.embedded.RemoteCommandServer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  */
 record ShardGroupWiring(
         SynapConfig config,
+        RemoteCommandServer commands,
+        ExtensionHost extensions,
         AccountAuthenticator accounts,
         PubSubService pubSub,
         RoomAuditLog audit,
@@ -56,6 +60,8 @@ record ShardGroupWiring(
             accounts.onAuthRequired(() -> node.clients().disconnect(client -> true));
         }
         PubSubShardGroupBridge.connect(pubSub, rpcClient);
+        commands.registerRpcHandlers(rpcClient);
+        extensions.registerRpcHandlers(rpcClient);
         audit.connect(rpcClient);
         completions.enableForwarding(rpcClient);
         KeyspaceScatterGather.registerRpcHandlers(rpcClient);

@@ -31,6 +31,7 @@ import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.family.RespCommandServices;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
+import io.synap.server.transport.embedded.RemoteCommandServer;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.resp.RespServer;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
@@ -111,6 +112,9 @@ public final class SynapServer {
 
     /** The endpoint for in-process clients, created on first use. Guarded by this. */
     private @Nullable EmbeddedEndpoint embedded;
+
+    /** Null outside a cluster. */
+    private volatile @Nullable RemoteCommandServer remoteCommands;
 
     private boolean closed;
 
@@ -297,8 +301,18 @@ public final class SynapServer {
         replicationService.start();
         if (group != null) {
             var libraries = respServices.scripts().libraries();
+            remoteCommands = new RemoteCommandServer(handlerDependencies);
             var shardGroupWiring = new ShardGroupWiring(
-                    config, authenticator, pubSub, auditLog, rooms.completions(), settings, libraries, grid());
+                    config,
+                    remoteCommands,
+                    extensions.host(),
+                    authenticator,
+                    pubSub,
+                    auditLog,
+                    rooms.completions(),
+                    settings,
+                    libraries,
+                    grid());
             joinCluster(group, replicationService, shardGroupWiring);
         }
         tls.watch();
@@ -439,6 +453,9 @@ public final class SynapServer {
 
     private synchronized void markClosedAndCloseEmbedded() {
         closed = true;
+        if (remoteCommands != null) {
+            remoteCommands.close();
+        }
         EmbeddedEndpoint endpoint = embedded;
         if (endpoint != null) {
             endpoint.close();

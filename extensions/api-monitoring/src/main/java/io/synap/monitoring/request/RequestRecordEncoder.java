@@ -116,6 +116,13 @@ public final class RequestRecordEncoder {
                 .orElse(rows);
     }
 
+    /** Restores a batch from the data of its {@link #toEvent}. */
+    public static RequestRecordEncoder ofRows(byte[] rows) {
+        RequestRecordEncoder batch = new RequestRecordEncoder();
+        RequestRecordDecoder.read(rows, /* includesPathsAndIds= */ true, batch::add);
+        return batch;
+    }
+
     /** An event's record count. */
     public static int count(RoomEvent<byte[]> event) {
         return Integer.parseInt(event.fields().getOrDefault(COUNT_FIELD, "0"));

@@ -5,6 +5,7 @@ import static io.synap.monitoring.descriptor.TraceDescriptors.LIMIT;
 import static io.synap.monitoring.descriptor.TraceDescriptors.TIMEOUT_MS;
 import static io.synap.monitoring.descriptor.TraceDescriptors.TO;
 
+import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.protocol.error.ErrorCode;
@@ -118,7 +119,12 @@ final class TraceSearchState {
         run(kind, new ArrayDeque<>(scans.toList()));
     }
 
+    /** Whether a call has failed because another shard group is unavailable or too old, or cannot send so large a page. */
     static boolean isOnOtherShardGroup(SynapClientException failed) {
-        return failed.is(ErrorCode.MOVED) || failed.is(ErrorCode.SHARD_MOVING);
+        return failed.is(ErrorCode.MOVED)
+                || failed.is(ErrorCode.SHARD_MOVING)
+                || failed.is(ErrorCode.NO_LEADER)
+                || failed.is(ErrorCode.REPLY_TOO_LARGE)
+                || failed.is(ClientFault.DEADLINE_PASSED);
     }
 }

@@ -285,7 +285,11 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     /** Like {@link #callWithRetry}, for the group that serves the shard to which the name hashes. */
     public <Q> void callOwner(byte[] name, ShardGroupRpc<Q, NoBody> rpc, Q request) throws InterruptedException {
-        int shard = HashSlots.shardOf(name);
+        var _ = callOwner(HashSlots.shardOf(name), rpc, () -> request);
+    }
+
+    @Override
+    public <Q, R> R callOwner(int shard, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) throws InterruptedException {
         int owner = topology.owner(shard);
         // Other calls queue behind this one, so fail fast if the group timed out before and still has no leader.
         boolean isUnreachable = unreachableGroups.contains(owner) && topology.leader(owner) == null;
@@ -293,9 +297,10 @@ public final class ShardGroupRpcClient implements ScatterGather {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         try {
-            var _ = callWithRetry(
-                    () -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpc, () -> request);
+            R response = callWithRetry(
+                    () -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpc, request);
             unreachableGroups.remove(owner);
+            return response;
         } catch (SynapException e) {
             if (e.code() == ErrorCode.NO_LEADER && owner != topology.ownGroup()) {
                 unreachableGroups.add(owner);

@@ -64,6 +64,11 @@ public interface CommandCall {
         return supportsPush() ? subscriberSession().authState().host() : "";
     }
 
+    /** Whether this is a {@link RemoteCommand}, which covers only the shards of this group. */
+    default boolean isRemoteCommand() {
+        return false;
+    }
+
     /** Whether another shard group has forwarded the command. */
     default boolean isFromOtherGroup() {
         return false;

@@ -10,8 +10,10 @@ import io.synap.server.core.command.CommandCatalogue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The commands of one event loop, by name. Confined to it. */
@@ -41,6 +43,19 @@ public final class CommandRegistry {
     public CommandRegistry add(CommandRoute route, CommandHandler handler) {
         routeHandlers.put(route, handler);
         return this;
+    }
+
+    /**
+     * Replaces the handler of a registered command, and those of its routes.
+     *
+     * @param wrapper gets the route's path template, or an empty one for the command's own handler
+     */
+    void wrap(String name, BiFunction<String, CommandHandler, CommandHandler> wrapper) {
+        Entry entry = Objects.requireNonNull(entries.get(name), name);
+        entries.put(name, new Entry(entry.spec(), wrapper.apply("", entry.handler()), entry.counter()));
+        for (CommandRoute route : entry.spec().routes()) {
+            routeHandlers.computeIfPresent(route, (_, handler) -> wrapper.apply(route.template(), handler));
+        }
     }
 
     /** The route's own handler, or else that of its command. */

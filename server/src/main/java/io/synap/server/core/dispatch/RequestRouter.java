@@ -187,7 +187,9 @@ final class RequestRouter {
         // CLUSTER_REFUSED is final: a node started from a copy of a shard group has no group to forward to.
         SynapException refusal =
                 notServed.code() == ErrorCode.CLUSTER_REFUSED ? notServed : access.forwardingRefusal(notServed.shard());
-        if (refusal != null) {
+        // The receiver can split some commands that span groups.
+        if (refusal != null
+                && !(refusal.code() == ErrorCode.CROSS_SLOT && CommandScatter.SPLIT.contains(reply.commandName()))) {
             ReplyScheduler.fail(reply, refusal);
             return false;
         }

@@ -8,6 +8,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencyHeader;
 import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.IdempotencySessionId;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
 
 /**
  * The state of one request in an idempotency session, which works like Kafka's idempotent producer: the client numbers
@@ -17,10 +20,17 @@ import io.synap.protocol.operation.IdempotencySessionId;
  * each gets the same number. Confined to its event loop; created each time the request's handler starts.
  */
 public final class IdempotencySequencer {
+    /** Some operations of a request, which one shard group executes. Their numbers ascend. */
+    public record Subset(
+            IdempotencySessionId session, long requestNumber, long answeredBelow, List<Integer> operations) {}
+
     private final IdempotencySessionId session;
     private final long requestNumber;
     private final long answeredBelow;
     private int operationCount;
+
+    /** The numbers of the remaining operations of a {@link Subset}; none for a whole request. */
+    private Iterator<Integer> subsetOperations = Collections.emptyIterator();
     /** Whether a later request of the session was executed first, see {@link #checkOrder}. */
     private boolean overtaken;
 
@@ -53,6 +63,16 @@ public final class IdempotencySequencer {
         this.session = session;
         this.requestNumber = requestNumber;
         this.answeredBelow = Math.max(1, answeredBelow);
+    }
+
+    public IdempotencySequencer(Subset subset) {
+        this(subset.session(), subset.requestNumber(), subset.answeredBelow());
+        subsetOperations = subset.operations().iterator();
+    }
+
+    /** Selects the operations with these numbers. Thread-safe. */
+    public Subset subset(List<Integer> operations) {
+        return new Subset(session, requestNumber, answeredBelow, operations);
     }
 
     private static SynapException invalid(String message) {
@@ -160,6 +180,9 @@ public final class IdempotencySequencer {
      */
     void stamp(long operation, long target) {
         ensureInOrder();
+        if (subsetOperations.hasNext()) {
+            operationCount = subsetOperations.next();
+        }
         ensureOperationCapacity(1);
         IdempotencyHeader.copyWithHeader(
                 operation, target, session.high(), session.low(), requestNumber, answeredBelow, operationCount++);

@@ -375,11 +375,16 @@ public final class ShardAccessor {
                 }
             }
         }
+        requireNoEarlierRequests(shards);
+        usedShards |= shards;
+    }
+
+    /** @throws ShardNotServedException if one of the shards is {@linkplain #setShardsTreatedAsMigrating treated as migrating} */
+    public void requireNoEarlierRequests(long shards) {
         if ((shards & shardsTreatedAsMigrating) != 0) {
             refusedShards = shards;
             throw ShardNotServedException.moving(Long.numberOfTrailingZeros(shards & shardsTreatedAsMigrating));
         }
-        usedShards |= shards;
     }
 
     /** Resets the per-command state, such as the used shards and {@link #hasChanged()}. */

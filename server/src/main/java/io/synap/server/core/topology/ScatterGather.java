@@ -36,6 +36,11 @@ public interface ScatterGather {
             throw refusal();
         }
 
+        @Override
+        public <Q, R> R callOwner(int shard, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) {
+            throw refusal();
+        }
+
         private SynapException refusal() {
             return new SynapException(
                     ErrorCode.NOT_SUPPORTED, "this server has only some shards of a cluster; ask one of its members");
@@ -79,6 +84,15 @@ public interface ScatterGather {
      * @throws IOException if the outcome is not known
      */
     <Q, R> R call(int group, ShardGroupRpc<Q, R> rpc, Q request) throws IOException;
+
+    /**
+     * Calls the leader of the group that serves a shard, and blocks. Retries during a migration or a failover.
+     *
+     * @param request called for each attempt
+     * @throws SynapException NO_LEADER if there is no response in time; LEADER_LOST if the outcome of an RPC that is not
+     *     retryable is unknown
+     */
+    <Q, R> R callOwner(int shard, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) throws InterruptedException;
 
     /**
      * Like {@link Shards#query}, but with a separate timeout instead of the job's deadline. This call blocks.

@@ -66,6 +66,8 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     private int gapBytes;
 
+    private boolean isBinary = true;
+
     private ProtoResultEncoder(int initialBytes, int rootTag) {
         bytes = new byte[Math.max(64, initialBytes)];
         this.rootTag = rootTag;
@@ -81,6 +83,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         copy.name = name;
         copy.needsResponseHeader = needsResponseHeader;
         copy.id = id;
+        copy.isBinary = isBinary;
         copy.gapOffset = gapOffset;
         copy.gapBytes = gapBytes;
         return copy;
@@ -89,6 +92,13 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     /** Creates an encoder for responses. */
     public static ProtoResultEncoder forResponses(int initialBytes) {
         return new ProtoResultEncoder(initialBytes, ProtobufTags.ANSWER_PAYLOAD);
+    }
+
+    /** Creates an encoder for a result that is later copied to an encoder with this value of {@link #isBinary()}. */
+    public static ProtoResultEncoder forTranscoding(boolean isBinary) {
+        ProtoResultEncoder encoder = forResponses(0);
+        encoder.isBinary = isBinary;
+        return encoder;
     }
 
     /** Creates an encoder for the members of an event. */
@@ -172,7 +182,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public boolean isBinary() {
-        return true;
+        return isBinary;
     }
 
     @Override

@@ -25,11 +25,13 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.config.LogsConfig;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExtensionMemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.value.NativeByteString;
 import java.io.IOException;
@@ -72,7 +74,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ExtensionHost implements AutoCloseable {
     /** The shard of all rooms of extensions. */
-    static final int EXTENSION_SHARD = HashSlots.shardOf(ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8));
+    public static final int EXTENSION_SHARD = HashSlots.shardOf(ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8));
 
     private static final Logger LOG = LoggerFactory.getLogger(ExtensionHost.class);
     private static final Duration HANDLER_STOP_TIMEOUT = Duration.ofSeconds(1);
@@ -141,8 +143,7 @@ public final class ExtensionHost implements AutoCloseable {
         this.tails = enabled ? new LiveTailService(() -> analysis().store()) : null;
         ApiMonitorSettings monitor = enabled ? dependencies.get(ApiMonitorSettings.class) : null;
         this.accessLogWriter = monitor != null && !monitor.paths().isEmpty()
-                ? new HttpAccessLogWriter(
-                        this, monitor, dependencies.get(RequestIngestCounters.class), node.wallClock())
+                ? new HttpAccessLogWriter(this, monitor, dependencies.get(RequestIngestCounters.class), node)
                 : null;
         lifecycleExecutor.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
         lifecycleExecutor.allowCoreThreadTimeOut(true);
@@ -169,6 +170,16 @@ public final class ExtensionHost implements AutoCloseable {
             hasEnteredStandby = true;
             onRoleChange();
         }
+    }
+
+    public void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
+        rpcClient.registerHandler(AccessLogRpcs.APPEND, batches -> {
+            if (accessLogWriter == null) {
+                throw new SynapException(ErrorCode.NOT_SUPPORTED, "set monitor.paths in all groups of the cluster");
+            }
+            accessLogWriter.receive(batches);
+            return NoBody.INSTANCE;
+        });
     }
 
     /** Called by the thread that changes the node's role, which must not block. */

@@ -9,7 +9,12 @@ import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocationParser;
 import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordEncoder;
-import java.time.Clock;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.dispatch.RemoteCommandClient;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the records of this server's own HTTP requests. Event loops fill batches, and one thread appends them.
- * Thread-safe.
+ * The leaders of other shard groups send theirs to the group that runs the extensions. Thread-safe.
  */
 final class HttpAccessLogWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpAccessLogWriter.class);
@@ -44,6 +49,7 @@ final class HttpAccessLogWriter {
     private static final int BATCHES_URGENT = BATCHES_MAX / 4;
 
     private final ExtensionHost host;
+    private final DataNode node;
     private final ApiMonitorSettings settings;
     private final RequestIngestCounters counters;
     private final AccessRecordSink.Options options;
@@ -58,7 +64,9 @@ final class HttpAccessLogWriter {
     /** Whether the last append has failed. Only the first of a series is logged. */
     private volatile boolean isFailing;
 
-    HttpAccessLogWriter(ExtensionHost host, ApiMonitorSettings settings, RequestIngestCounters counters, Clock clock) {
+    HttpAccessLogWriter(
+            ExtensionHost host, ApiMonitorSettings settings, RequestIngestCounters counters, DataNode node) {
+        this.node = node;
         this.host = host;
         this.settings = settings;
         this.counters = counters;
@@ -70,7 +78,7 @@ final class HttpAccessLogWriter {
                 Stream.concat(GeoLocationParser.HEADERS.stream(), Stream.of(settings.geoHeader()))
                         .filter(name -> !name.isEmpty())
                         .toList(),
-                clock);
+                node.wallClock());
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
@@ -113,9 +121,22 @@ final class HttpAccessLogWriter {
         }
     }
 
+    /** Queues the batches of another shard group. */
+    void receive(List<Bytes> batches) {
+        if (!host.isWritable()) {
+            throw new SynapException(ErrorCode.SHARD_MOVING);
+        }
+        batches.forEach(rows -> submit(RequestRecordEncoder.ofRows(rows.toArray())));
+    }
+
+    private boolean canForward() {
+        return node.role() == ReplicationRole.PRIMARY
+                && new RemoteCommandClient(node.groups()).isSupportedFor(1L << ExtensionHost.EXTENSION_SHARD);
+    }
+
     /** Queues a batch, or counts its records as dropped. Never blocks. */
     private void submit(RequestRecordEncoder batch) {
-        if (!host.isWritable()) {
+        if (!host.isWritable() && !canForward()) {
             counters.notWritable.add(batch.count());
         } else if (!queue.offer(batch)) {
             counters.overflowed.add(batch.count());
@@ -135,9 +156,21 @@ final class HttpAccessLogWriter {
         }
         long count = batches.stream().mapToLong(RequestRecordEncoder::count).sum();
         try {
-            host.getOrStartRuntime().get(ApiMonitoringService.class).appendAccessRecords(batches);
-            counters.addReceived("edge", count);
+            if (!host.isWritable() && canForward()) {
+                List<Bytes> rows = batches.stream()
+                        .map(batch -> Bytes.of(batch.toEvent().data()))
+                        .toList();
+                var _ = node.groups()
+                        .scatterGather()
+                        .callOwner(ExtensionHost.EXTENSION_SHARD, AccessLogRpcs.APPEND, () -> rows);
+            } else {
+                host.getOrStartRuntime().get(ApiMonitoringService.class).appendAccessRecords(batches);
+                counters.addReceived("edge", count);
+            }
             isFailing = false;
+        } catch (InterruptedException e) {
+            counters.failed.add(count);
+            Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
             counters.failed.add(count);
             if (!isFailing && !executor.isShutdown()) {

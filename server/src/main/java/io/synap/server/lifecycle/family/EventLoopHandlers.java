@@ -3,6 +3,7 @@ package io.synap.server.lifecycle.family;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.CommandScatter;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
@@ -37,6 +38,7 @@ public final class EventLoopHandlers {
         for (ServerFeature feature : ServerFeature.values()) {
             feature.addJsonHandlers(this, handlerDependencies);
         }
+        CommandScatter.install(executor, handlerDependencies.node());
     }
 
     public HttpRouteBinder routes() {

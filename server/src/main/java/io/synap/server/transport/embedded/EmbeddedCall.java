@@ -12,10 +12,13 @@ import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.dispatch.RemoteCommand;
+import io.synap.server.core.dispatch.RemoteCommandClient;
 import io.synap.server.core.dispatch.SubscriberSession;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeProtoWriter;
 import io.synap.server.core.value.LargeValueBody;
@@ -165,6 +168,20 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
             needsHomeLoop = true;
             loop().queueForDelivery(this);
         }
+    }
+
+    @Override
+    protected boolean forward(int shard) {
+        RemoteCommandClient client = new RemoteCommandClient(executor().access().groups());
+        if (shard == ShardGroupTopology.LEADER
+                || (transport.forwardedShards & 1L << shard) == 0
+                || call.mayWait()
+                || !client.isSupportedFor(1L << shard)) {
+            return false;
+        }
+        reset();
+        client.forward(this, shard, RemoteCommand.of(this, "", call.arguments()));
+        return true;
     }
 
     @Override

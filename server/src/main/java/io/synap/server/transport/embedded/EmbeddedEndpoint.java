@@ -39,6 +39,14 @@ public final class EmbeddedEndpoint implements AutoCloseable {
      */
     public EmbeddedEndpoint(
             EmbeddedCommandProvider services, Supplier<CommandMetricsRecorder> metrics, int subscriptionsMax) {
+        this(services, metrics, subscriptionsMax, defaultLoopCount());
+    }
+
+    EmbeddedEndpoint(
+            EmbeddedCommandProvider services,
+            Supplier<CommandMetricsRecorder> metrics,
+            int subscriptionsMax,
+            int loopCount) {
         helper = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Helper(task);
             thread.setDaemon(true);
@@ -46,14 +54,17 @@ public final class EmbeddedEndpoint implements AutoCloseable {
             return thread;
         });
         helper.setRemoveOnCancelPolicy(true);
-        int processors = Runtime.getRuntime().availableProcessors();
-        // Twice the processor count, rounded up to a power of two so that a bit mask can select a loop.
-        int count = Math.min(LOOPS_MAX, 2 * Integer.highestOneBit(Math.max(1, 2 * processors - 1)));
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < loopCount; i++) {
             loops.add(new EmbeddedEventLoop(services, metrics.get(), subscriptionsMax, helper));
         }
         var _ = helper.scheduleWithFixedDelay(
                 services::sweepPresence, PRESENCE_SWEEP_MILLIS, PRESENCE_SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Twice the processor count, rounded up to a power of two so that a bit mask can select a loop. */
+    private static int defaultLoopCount() {
+        int processors = Runtime.getRuntime().availableProcessors();
+        return Math.min(LOOPS_MAX, 2 * Integer.highestOneBit(Math.max(1, 2 * processors - 1)));
     }
 
     private static final class Helper extends Thread implements AnswerThread {
@@ -64,13 +75,23 @@ public final class EmbeddedEndpoint implements AutoCloseable {
 
     /** Creates the transport of a client. It ends with the client or with the server. */
     public Transport newTransport() {
-        return newTransport(ClientIdentity.OPEN);
+        return open(ClientIdentity.OPEN, /* forwardedShards= */ 0);
     }
 
-    /** Like {@link #newTransport()}, for a client whose calls run with this identity. */
-    public Transport newTransport(ClientIdentity identity) {
-        EmbeddedTransport transport =
-                new EmbeddedTransport(this, loops.get(transportCount.getAndIncrement() & (loops.size() - 1)), identity);
+    /**
+     * Like {@link #newTransport()}, for the server's own client. Its calls are forwarded to other shard groups, unless
+     * they subscribe or wait for data. Later calls can overtake a forwarded one.
+     *
+     * @param stateShard the shard of the client's state. Calls for it are never forwarded, because the client has a
+     *     successor once that shard has migrated
+     */
+    public Transport newServerTransport(int stateShard) {
+        return open(ClientIdentity.SERVER, ~(1L << stateShard));
+    }
+
+    EmbeddedTransport open(ClientIdentity identity, long forwardedShards) {
+        EmbeddedTransport transport = new EmbeddedTransport(
+                this, loops.get(transportCount.getAndIncrement() & (loops.size() - 1)), identity, forwardedShards);
         transports.add(transport);
         if (closed) {
             transport.close(shuttingDownError());

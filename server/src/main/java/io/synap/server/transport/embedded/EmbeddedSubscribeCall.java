@@ -42,4 +42,9 @@ final class EmbeddedSubscribeCall extends EmbeddedCall {
         }
         loop().markForDelivery(subscription);
     }
+
+    @Override
+    protected boolean forward(int shard) {
+        return false;
+    }
 }

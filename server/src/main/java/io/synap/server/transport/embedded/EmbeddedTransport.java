@@ -36,6 +36,9 @@ final class EmbeddedTransport implements Transport {
 
     final ClientIdentity identity;
 
+    /** The shards for which calls are forwarded to other shard groups; bit i is shard i. */
+    final long forwardedShards;
+
     private final EmbeddedEndpoint endpoint;
     private final EmbeddedEventLoop home;
     private final EmbeddedConnection connection;
@@ -48,7 +51,9 @@ final class EmbeddedTransport implements Transport {
     private final AtomicReference<@Nullable SynapClientException> closed = new AtomicReference<>();
 
     /** @param home the loop that owns this client's subscriptions */
-    EmbeddedTransport(EmbeddedEndpoint endpoint, EmbeddedEventLoop home, ClientIdentity identity) {
+    EmbeddedTransport(
+            EmbeddedEndpoint endpoint, EmbeddedEventLoop home, ClientIdentity identity, long forwardedShards) {
+        this.forwardedShards = forwardedShards;
         this.identity = identity;
         this.endpoint = endpoint;
         this.home = home;

@@ -344,11 +344,23 @@ final class ShardGroupForwarder {
         return false;
     }
 
+    /** A request that spans groups does not wait for long polls, because a consumer can always have one in each group. */
+    private boolean mustAwaitOtherLinks(ForwardedRequest request, ForwardingLinkClient link) {
+        return areInFlightElsewhere(request.shards, link)
+                && (topology.isInOneGroup(request.shards)
+                        || hasRequestBefore(
+                                Long.MAX_VALUE,
+                                other -> other.link != null
+                                        && other.link != link
+                                        && (other.shards & request.shards) != 0
+                                        && !other.call.mayWait()));
+    }
+
     private void trySend(ForwardedRequest request, ForwardingLinkClient link, long now) {
         // After returning a request, the other node "closes" its shards and returns all later requests for them. They
         // may be reopened only when none of those is in flight any more.
         long reopened = link.closedShardMask & request.shards;
-        if (areInFlightElsewhere(request.shards, link) || (link.inFlightShardMask & reopened) != 0) {
+        if (mustAwaitOtherLinks(request, link) || (link.inFlightShardMask & reopened) != 0) {
             return;
         }
         link.closedShardMask &= ~reopened;

@@ -1,0 +1,90 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.client.wire.Frames;
+import io.synap.client.wire.Value;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.topology.ScatterGather;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+
+/** Executes commands on the leaders of shard groups, including this node's own group. Thread-safe. */
+public final class RemoteCommandClient {
+    private final ShardGroupTopology topology;
+
+    public RemoteCommandClient(ShardGroupTopology topology) {
+        this.topology = topology;
+    }
+
+    /** Whether the owners of these shards can execute remote commands; bit i is shard i. */
+    public boolean isSupportedFor(long shards) {
+        return !topology.otherGroups().isEmpty()
+                && !topology.recognition().isCopy()
+                && IntStream.range(0, HashSlots.SHARDS)
+                        .filter(shard -> (shards & 1L << shard) != 0)
+                        .allMatch(
+                                shard -> topology.maySupportLevel(topology.owner(shard), FeatureLevel.REMOTE_COMMANDS));
+    }
+
+    /** Executes a command in the group that serves a shard, and responds to the call with its result. */
+    public void forward(CommandCall call, int shard, RemoteCommand command) {
+        call.await(
+                start(topology.owner(shard), _ -> execute(shard, command)),
+                result -> write(call.out(), decode(result)));
+    }
+
+    /** Starts a job in the pool of a group. If that pool is full, the future fails. */
+    <T> CompletableFuture<T> start(int group, ScatterGather.Job<T> job) {
+        try {
+            return topology.scatterGather().start(group, job).toCompletableFuture();
+        } catch (SynapException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Executes a command in the group that serves a shard, and blocks. It follows migrations and failovers. */
+    byte[] execute(int shard, RemoteCommand command) throws InterruptedException {
+        ScatterGather groups = topology.scatterGather();
+        if (command.mayWrite() && command.session().isEmpty()) {
+            var _ = groups.callOwner(shard, CommandRpcs.PROBE, () -> NoBody.INSTANCE);
+            return groups.callOwner(shard, CommandRpcs.EXECUTE_ONCE, () -> command);
+        }
+        AtomicBoolean wasSent = new AtomicBoolean();
+        return groups.callOwner(
+                shard, CommandRpcs.EXECUTE, () -> wasSent.getAndSet(true) ? command.asRetry() : command);
+    }
+
+    static Value decode(byte[] result) {
+        return Frames.payload(result, result.length).tree();
+    }
+
+    /** Repeats the calls that the remote handler has made on its encoder. */
+    static void write(ResultEncoder out, Value result) {
+        switch (result) {
+            case Value.Null _ -> out.nullValue();
+            case Value.Flag(boolean flag) -> out.flag(flag);
+            case Value.Whole(long number) -> out.number(number);
+            case Value.Fraction(double number) -> out.fraction(number);
+            case Value.Text(String text) -> out.text(text);
+            case Value.Octets octets -> out.base64(octets.value());
+            case Value.Json json -> out.verbatim(json.bytes());
+            case Value.Sequence(List<Value> elements) -> {
+                out.beginArray();
+                elements.forEach(element -> write(out, element));
+                out.endArray();
+            }
+            case Value.Structure(Map<String, Value> members) -> {
+                out.beginObject();
+                members.forEach((name, member) -> write(out.name(name), member));
+                out.endObject();
+            }
+        }
+    }
+}

@@ -1,0 +1,19 @@
+package io.synap.server.lifecycle.extension;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
+import java.util.List;
+
+/** The RPC of the {@link HttpAccessLogWriter}. Stateless. */
+final class AccessLogRpcs {
+    /** Passes batches of request records, in the row format, to the group that runs the extensions. */
+    static final ShardGroupRpc<List<Bytes>, NoBody> APPEND = ShardGroupRpc.of(
+                    "append access records", Idempotence.AT_MOST_ONCE, RpcCodec.BYTES.list(), RpcCodec.NO_BODY)
+            .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
+
+    private AccessLogRpcs() {}
+}
