@@ -330,13 +330,14 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void searchByCorrelationIdWarnsThatItDoesNotCoverOtherShardGroups() {
+    void traceCoversRoomsAndQueuesOfAllShardGroups() {
         List<String> near = List.of("a", "b", "c", "d", "e", "f");
         for (String room : near) {
             groups.call(1, "XADD", "trace-" + room, "*", "event", "e", "correlation_id", "tx", "headers", "no object");
         }
         groups.call(2, "XADD", "{far}trace", "*", "event", "e", "correlation_id", "tx");
         command(2, "queue.create", "{'queue':'{far}trace'}");
+        command(2, "queue.publish", "{'queue':'{far}trace','payload':'m','headers':{'correlation_id':'tx'}}");
 
         json(groups.post(1, "/projects", "{\"id\":\"shop\"}"));
         json(groups.post(1, "/projects/shop/logs", "{\"msg\":\"paid\",\"correlation_id\":\"tx\"}"));
@@ -344,11 +345,8 @@ class ClusterWideCommandsTest {
 
         for (int group = 1; group <= 2; group++) {
             JsonObject trace = json(get(group, "/trace/tx?timeout_ms=30000"));
-            assertThat(trace.getInteger("count")).isEqualTo(near.size() + 1);
-            assertThat(texts(trace.getJsonArray("incomplete")))
-                    .containsExactly(
-                            "{\"source\":\"events\",\"reason\":\"other_group\"}",
-                            "{\"source\":\"messages\",\"reason\":\"other_group\"}");
+            assertThat(trace.getInteger("count")).isEqualTo(near.size() + 3);
+            assertThat(texts(trace.getJsonArray("incomplete"))).isEmpty();
         }
     }
 

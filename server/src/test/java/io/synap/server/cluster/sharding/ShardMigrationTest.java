@@ -290,10 +290,8 @@ class ShardMigrationTest {
             assertThat(groups.call(group, "RENAME", "{d}key", "{e1}key"))
                     .asString()
                     .startsWith("CROSSSLOT");
-            for (String name : List.of("kv.mdel", "kv.mget")) {
-                String command = "{\"command\":\"" + name + "\",\"payload\":{\"keys\":[\"{e1}key\",\"{d}key\"]}}";
-                assertThat(groups.post(group, "/command", command)).contains("CROSS_SLOT");
-            }
+            assertThat(groups.post(group, "/kv/mset", "{\"pairs\":{\"{e1}key\":3,\"{d}key\":4}}"))
+                    .contains("CROSS_SLOT", "braces");
         }
         assertThat(groups.call(1, "GET", "{e1}key")).isEqualTo("2");
         assertThat(groups.call(2, "MGET", "{d}key", "{d}other")).isEqualTo(Arrays.asList("1", null));

@@ -91,7 +91,11 @@ final class KeyWorkload implements Workload {
                     case 0, 1 -> KeyOperation.setBoth(key, secondKey, newValue());
                     case 2, 3, 4, 5 -> KeyOperation.swapBoth(key, secondKey, newValue(), context.oneIn(2));
                     case 6 -> KeyOperation.get(secondKey);
-                    default -> KeyOperation.getBoth(key, secondKey);
+                    // kv.mget is not atomic across groups, so it needs a common hash tag there.
+                    default ->
+                        context.groups == 1 || secondKey.equals(key + "b")
+                                ? KeyOperation.getBoth(key, secondKey)
+                                : KeyOperation.get(key);
                 };
         };
     }
