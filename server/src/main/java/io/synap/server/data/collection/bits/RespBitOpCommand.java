@@ -28,8 +28,26 @@ final class RespBitOpCommand implements ResumableCommand {
         AND,
         OR,
         XOR,
-        NOT
+        NOT,
+        /** The bits of the first source that no other has. */
+        DIFF,
+        /** The bits of the other sources that the first lacks. */
+        DIFF1,
+        /** The bits of the first source that another has too. */
+        ANDOR,
+        /** The bits that exactly one source has. */
+        ONE;
+
+        boolean distinguishesFirst() {
+            return this == DIFF || this == DIFF1 || this == ANDOR;
+        }
+
+        boolean needsMask() {
+            return this == ONE || distinguishesFirst();
+        }
     }
+
+    private record LargeSource(LargeValueHandle value, boolean isFirst) {}
 
     private final long scratchAddress;
 
@@ -37,7 +55,11 @@ final class RespBitOpCommand implements ResumableCommand {
     private final boolean mayYield;
 
     private final NativeBuffer result = new NativeBuffer(0);
-    private final ArrayDeque<LargeValueHandle> remainingSources = new ArrayDeque<>();
+
+    /** For ONE, the bits that several sources have. For DIFF, DIFF1 and ANDOR, the first source. */
+    private final NativeBuffer mask = new NativeBuffer(0);
+
+    private final ArrayDeque<LargeSource> remainingSources = new ArrayDeque<>();
     private Operator operator = Operator.AND;
 
     /** The versions of the source keys when the computation started; empty before the first step. */
@@ -66,6 +88,10 @@ final class RespBitOpCommand implements ResumableCommand {
                 .orElseThrow(CollectionArgumentParser::syntaxError);
         if (operator == Operator.NOT && request.count() != FIRST_SOURCE + 1) {
             throw CollectionArgumentParser.error("BITOP NOT must be called with a single source key.");
+        }
+        if (operator.distinguishesFirst() && request.count() == FIRST_SOURCE + 1) {
+            throw CollectionArgumentParser.error(
+                    "BITOP " + operator + " must be called with at least two source keys.");
         }
         RespBitmapFamily.checkKeyCount(request.count() - FIRST_SOURCE);
         if (CollectionAccessor.hasLogSpace(request)) {
@@ -113,7 +139,7 @@ final class RespBitOpCommand implements ResumableCommand {
 
     /**
      * Initializes the result, combines the small sources at once, and queues the large ones for later steps. The
-     * operators are commutative, so the order does not matter.
+     * order does not matter.
      */
     private void start(RespCommandContext request, long[] entries) {
         var lengths =
@@ -128,32 +154,40 @@ final class RespBitOpCommand implements ResumableCommand {
         RawMemory.fill(target, resultLength, (byte) 0);
         // AND starts from all ones, up to the length of the shortest source. NOT is computed as XOR with all ones.
         RawMemory.fill(target, operator == Operator.AND || operator == Operator.NOT ? lengths.getMin() : 0, (byte) -1);
+        if (operator.needsMask()) {
+            RawMemory.fill(mask.ensureCapacity(resultLength + (long) Long.BYTES, 0), resultLength, (byte) 0);
+        }
         for (int i = 0; i < entries.length; i++) {
             if (entries[i] != 0 && KeyValueEntry.isLarge(entries[i])) {
-                remainingSources.add(StringValueAccessor.retain(request, FIRST_SOURCE + i, entries[i]));
+                remainingSources.add(
+                        new LargeSource(StringValueAccessor.retain(request, FIRST_SOURCE + i, entries[i]), i == 0));
             } else if (entries[i] != 0) {
                 KeyValueEntry.copyValue(entries[i], 0, KeyValueEntry.valueLength(entries[i]), scratchAddress);
-                combine(0, KeyValueEntry.valueLength(entries[i]));
+                combine(0, KeyValueEntry.valueLength(entries[i]), i == 0);
             }
         }
     }
 
     private void combineNextChunk() {
-        LargeValueHandle source = remainingSources.getFirst();
+        LargeValueHandle source = remainingSources.getFirst().value();
         int length = Math.min(RespBitScanCommand.STEP_BYTES, source.length() - sourceOffset);
         source.copy(sourceOffset, length, scratchAddress);
-        combine(sourceOffset, length);
+        combine(sourceOffset, length, remainingSources.getFirst().isFirst());
         sourceOffset += length;
         if (sourceOffset == source.length()) {
-            remainingSources.removeFirst().close();
+            remainingSources.removeFirst().value().close();
             sourceOffset = 0;
         }
     }
 
-    private void combine(int offset, int length) {
+    private void combine(int offset, int length, boolean isFirst) {
         // Pad with zeros to a multiple of eight bytes.
         RawMemory.fill(scratchAddress + length, -length & 7, (byte) 0);
         long target = result.address() + offset;
+        if (operator.needsMask()) {
+            combineMasked(target, mask.address() + offset, length, isFirst);
+            return;
+        }
         for (int i = 0; i < length; i += Long.BYTES) {
             long left = RawMemory.getLong(target + i);
             long right = RawMemory.getLong(scratchAddress + i);
@@ -163,7 +197,37 @@ final class RespBitOpCommand implements ResumableCommand {
         }
     }
 
+    /** Collects the union of the sources in the result, except for a first source that belongs in the mask. */
+    private void combineMasked(long target, long maskTarget, int length, boolean isFirst) {
+        for (int i = 0; i < length; i += Long.BYTES) {
+            long bits = RawMemory.getLong(scratchAddress + i);
+            long union = RawMemory.getLong(target + i);
+            if (operator == Operator.ONE) {
+                RawMemory.putLong(maskTarget + i, RawMemory.getLong(maskTarget + i) | (union & bits));
+            } else if (isFirst) {
+                RawMemory.putLong(maskTarget + i, bits);
+                continue;
+            }
+            RawMemory.putLong(target + i, union | bits);
+        }
+    }
+
+    private void applyMask() {
+        for (int i = 0; i < resultLength; i += Long.BYTES) {
+            long union = RawMemory.getLong(result.address() + i);
+            long bits = RawMemory.getLong(mask.address() + i);
+            RawMemory.putLong(
+                    result.address() + i,
+                    operator == Operator.DIFF
+                            ? bits & ~union
+                            : operator == Operator.ANDOR ? bits & union : union & ~bits);
+        }
+    }
+
     private void finish(RespCommandContext request) {
+        if (operator.needsMask()) {
+            applyMask();
+        }
         if (resultLength == 0) {
             StringValueAccessor.delete(request, DESTINATION);
         } else {
@@ -175,9 +239,10 @@ final class RespBitOpCommand implements ResumableCommand {
 
     @Override
     public void close() {
-        remainingSources.forEach(LargeValueHandle::close);
+        remainingSources.forEach(source -> source.value().close());
         remainingSources.clear();
         result.releaseIfLargerThan(RespBitScanCommand.STEP_BYTES);
+        mask.releaseIfLargerThan(RespBitScanCommand.STEP_BYTES);
         versions = new long[0];
         sourceOffset = 0;
         isRunning = false;

@@ -35,12 +35,14 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     private enum Aggregate implements DoubleBinaryOperator {
         SUM,
         MIN,
-        MAX;
+        MAX,
+        /** The sum of the weights; scores are ignored. */
+        COUNT;
 
         @Override
         public double applyAsDouble(double accumulated, double score) {
             return switch (this) {
-                case SUM -> nanToZero(accumulated + score);
+                case SUM, COUNT -> nanToZero(accumulated + score);
                 case MIN -> score < accumulated ? score : accumulated;
                 case MAX -> score > accumulated ? score : accumulated;
             };
@@ -49,8 +51,8 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
 
     /** A key with the factor of its scores. Members of a set have the score 1. */
     private record Input(CollectionCursor items, double weight) {
-        double score() {
-            return weight * (items.type() == ValueType.SET ? 1 : items.score());
+        double score(Aggregate aggregate) {
+            return weight * (aggregate == Aggregate.COUNT || items.type() == ValueType.SET ? 1 : items.score());
         }
     }
 
@@ -198,7 +200,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
                 }
                 hasMember = inputs.get(currentInputIndex).items().seek(0);
             } else if (kind == Kind.ZUNION) {
-                rows.merge(input.items(), nanToZero(input.score()), aggregate);
+                rows.merge(input.items(), nanToZero(input.score(aggregate)), aggregate);
                 hasMember = input.items().next();
             } else if (!probeNext(input.items())) {
                 probeIndex = 0;
@@ -216,12 +218,12 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     private boolean probeNext(CollectionCursor firstInputCursor) {
         Input input = inputs.get(probeIndex);
         if (probeIndex == 0) {
-            score = nanToZero(input.score());
+            score = nanToZero(input.score(aggregate));
         } else if (input.items().find(firstInputCursor.member(), firstInputCursor.memberLength())
                 != (kind == Kind.ZINTER)) {
             return false;
         } else if (kind == Kind.ZINTER) {
-            score = aggregate.applyAsDouble(score, input.score());
+            score = aggregate.applyAsDouble(score, input.score(aggregate));
         }
         if (++probeIndex < inputs.size()) {
             return true;
