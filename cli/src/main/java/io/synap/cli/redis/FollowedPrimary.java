@@ -50,7 +50,12 @@ final class FollowedPrimary implements AutoCloseable {
         this.settings = settings;
         synap = settings.synap().get();
         link = new PrimaryLink(node.address, settings, output);
-        applier = new ReplicationApplier(link, RedisImportTarget.of(synap, /* replaces= */ true), expiry, ownKeys);
+        applier = new ReplicationApplier(
+                link,
+                RedisImportTarget.of(synap, /* replaces= */ true),
+                expiry,
+                new CommandTranslator(output),
+                ownKeys);
     }
 
     /** Reads the primary's replication offset, and runs an additional check on the same connection. */

@@ -11,7 +11,7 @@ import java.util.Locale;
  * A command in the Redis replication stream. Its arguments are mutable. Confined to one thread.
  *
  * @param words the command name and its arguments
- * @param bytes the RESP-encoded size, by which the command advances the replication offset
+ * @param bytes the RESP-encoded size, by which a received command advances the replication offset
  */
 record PropagatedCommand(List<byte[]> words, long bytes) {
 
@@ -19,6 +19,25 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
     private static final long BYTES_MAX = RedisImportSource.STRING_BYTES_MAX + (1L << 20);
 
     private static final int DIGITS_MAX = 10;
+
+    /** Builds a command. A part is a byte array, a list of parts, or an object that is converted to text. */
+    static PropagatedCommand of(Object... parts) {
+        List<byte[]> words = new ArrayList<>();
+        flatten(List.of(parts), words);
+        long bytes = headBytes(words.size());
+        for (byte[] word : words) {
+            bytes += headBytes(word.length) + word.length + 2L;
+        }
+        return new PropagatedCommand(words, bytes);
+    }
+
+    private static void flatten(Object part, List<byte[]> words) {
+        switch (part) {
+            case List<?> parts -> parts.forEach(each -> flatten(each, words));
+            case byte[] word -> words.add(word);
+            default -> words.add(ascii(part));
+        }
+    }
 
     /** Reads an array of bulk strings, the only form that a primary sends. */
     static PropagatedCommand read(InputStream in) throws IOException {
@@ -92,23 +111,19 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
     byte[] key() {
         int index = switch (name()) {
             case "XGROUP", "BITOP", "MSETEX" -> 2;
+            case "EVAL" -> 3;
             default -> 1;
         };
         return words.get(Math.min(index, words.size() - 1));
     }
 
-    /**
-     * Removes LIMIT from XADD or XTRIM. A primary rewrites approximate trimming as exact trimming but keeps LIMIT, a
-     * combination that only replicas accept.
-     */
-    void removeTrimLimit() {
-        // The form is: command key [NOMKSTREAM] MAXLEN|MINID = threshold [NOMKSTREAM] LIMIT count.
-        int at = word(2).equals("NOMKSTREAM") ? 3 : 2;
-        if (word(at).matches("MAXLEN|MINID") && word(at + 1).equals("=")) {
-            at += word(at + 3).equals("NOMKSTREAM") ? 4 : 3;
-            if (word(at).equals("LIMIT")) {
-                words.subList(at, at + 2).clear();
-            }
-        }
+    /** Returns the EVAL that replaces this command. Its key is this command's, and its first argument this name. */
+    PropagatedCommand asScript(String script, Object... arguments) {
+        return of("EVAL", script, 1, key(), name(), List.of(arguments));
+    }
+
+    /** Returns the name and key of the source's command. Values are omitted because they can be secret. */
+    String describe() {
+        return word(name().equals("EVAL") ? 4 : 0) + (words.size() > 1 ? " " + new ImportedKey(0, key(), 0) : "");
     }
 }

@@ -87,11 +87,14 @@ final class RedisFollower {
         String problem;
         try (RedisNodeConnections synap = settings.synap().get();
                 StopRequests stopRequests = new StopRequests()) {
+            synap.requireAllSlots();
             checkEmpty(synap);
             try {
                 long evictedAtStart = evictedKeyCount(synap);
                 startReplication();
                 follow(synap, stopRequests, evictedAtStart);
+                // A flush or SWAPDB misses a shard that has migrated meanwhile, without an error.
+                synap.requireAllSlots();
                 var _ = RedisImportTarget.of(synap, /* replaces= */ true).sync();
                 problem = "";
             } catch (FollowException | SynapClientException | UncheckedIOException e) {
@@ -307,6 +310,8 @@ final class RedisFollower {
             case SynapClientException lost
             when isDisconnect(lost) ->
                 "the connection to Synap is lost, so it is unknown which writes it has: " + lost.detail();
+            case SynapClientException moved
+            when moved.code().equals("MOVED") -> "Synap has migrated a shard; wait for the end of its rebalance";
             case SynapClientException refused -> "Synap answers " + refused.code() + " " + refused.detail();
             case UncheckedIOException failed -> "the spool cannot be used: " + failed.getCause();
             default -> String.valueOf(stopped.getMessage());

@@ -237,6 +237,13 @@ final class RedisNodeConnections implements AutoCloseable {
         return Optional.empty();
     }
 
+    /** Throws if there are {@link #missingSlots}. */
+    void requireAllSlots() {
+        missingSlots().ifPresent(reason -> {
+            throw SynapClientException.ofServer("CLUSTERDOWN", "a shard has migrated or is unavailable: " + reason);
+        });
+    }
+
     /**
      * Returns the primary of a CLUSTER SLOTS entry, which has the form [first slot, last slot, [host, port, ...], ...].
      */

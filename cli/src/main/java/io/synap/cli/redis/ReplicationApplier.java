@@ -4,6 +4,7 @@ import io.synap.cli.output.CliOutput;
 import io.synap.cli.redis.RedisNodeConnections.Node;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.rdb.RdbException;
 import io.synap.protocol.rdb.RdbFileReader;
 import io.synap.protocol.rdb.RdbFileReader.Part;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,18 +29,25 @@ final class ReplicationApplier {
     /** A pipeline fits into the socket buffers, so that large replies cannot block the sending. */
     private static final int PIPELINE_BYTES = 64 * 1024;
 
+    /** The reply of PEXPIRETIME for a missing key. */
+    private static final long NO_SUCH_KEY = -2;
+
     /** A command whose reply is outstanding. */
     private record PendingCommand(Node node, PropagatedCommand command, Consumer<Value> reply) {}
 
     private final PrimaryLink link;
     private final RedisImportTarget target;
     private final SuspendedExpiry expiry;
+    private final CommandTranslator translator;
     private final Optional<Predicate<byte[]>> ownKeys;
     private final RedisImportCheckpoint snapshotResults = new RedisImportCheckpoint();
     private final List<PendingCommand> pipeline = new ArrayList<>();
     private final SentinelFailoverDetector sentinels = new SentinelFailoverDetector();
     private long pipelineBytes;
     private long database;
+
+    /** The offset after the last command or transaction that was sent completely. */
+    private long sentOffset;
 
     /**
      * Whether the source's stream is between MULTI and EXEC. The applied offset does not advance within a transaction.
@@ -67,10 +74,15 @@ final class ReplicationApplier {
      *     primary
      */
     ReplicationApplier(
-            PrimaryLink link, RedisImportTarget target, SuspendedExpiry expiry, Optional<Predicate<byte[]>> ownKeys) {
+            PrimaryLink link,
+            RedisImportTarget target,
+            SuspendedExpiry expiry,
+            CommandTranslator translator,
+            Optional<Predicate<byte[]>> ownKeys) {
         this.link = link;
         this.target = target;
         this.expiry = expiry;
+        this.translator = translator;
         this.ownKeys = ownKeys;
     }
 
@@ -102,20 +114,15 @@ final class ReplicationApplier {
         loadSnapshot(output);
         InputStream in = new BufferedInputStream(link.commands, PIPELINE_BYTES);
         long offset = link.snapshotOffset();
-        long offsetOutsideTransaction = offset;
+        sentOffset = offset;
         while (true) {
             if (pipelineBytes >= PIPELINE_BYTES || in.available() == 0) {
                 receiveReplies();
-                appliedOffset = offsetOutsideTransaction;
             }
             PropagatedCommand command = PropagatedCommand.read(in);
-            if (pipelineBytes + command.bytes() > PIPELINE_BYTES) {
-                receiveReplies();
-                appliedOffset = offsetOutsideTransaction;
-            }
             apply(command);
             offset += command.bytes();
-            offsetOutsideTransaction = isInTransaction ? offsetOutsideTransaction : offset;
+            sentOffset = isInTransaction ? sentOffset : offset;
         }
     }
 
@@ -160,13 +167,47 @@ final class ReplicationApplier {
             }
             case "FLUSHALL", "FLUSHDB", "SWAPDB" -> applyToAllGroups(command);
             case "FUNCTION" -> applyFunctionCommand(command);
-            case "RESTORE-ASKING" -> throw new FollowException("the source cluster migrates a slot");
+            case "RESTORE-ASKING", "TRIMSLOTS" -> throw slotMigration();
+            case "CLUSTER" -> applyClusterCommand(command);
+            default -> {
+                List<PropagatedCommand> translated = translator.translate(command);
+                translated.forEach(each -> splitAcrossGroups(each).forEach(this::applyWrite));
+                if (translated.isEmpty()) {
+                    pipelineBytes += command.bytes();
+                    countWrite();
+                }
+            }
+        }
+    }
+
+    private static FollowException slotMigration() {
+        return new FollowException("the source cluster migrates a slot");
+    }
+
+    /** Applies Valkey's CLUSTER FLUSHSLOT. The other subcommands that it propagates belong to a slot migration. */
+    private void applyClusterCommand(PropagatedCommand command) {
+        if (!command.word(1).equals("FLUSHSLOT")) {
+            throw slotMigration();
+        }
+        execOpenTransaction();
+        receiveReplies();
+        long slot = command.number(2);
+        Predicate<byte[]> isFlushed = ownKeys.orElse(_ -> true).and(key -> HashSlots.slotOf(key) == slot);
+        target.nodes().all().forEach(node -> flushOwnKeys(node, /* inAllDatabases= */ true, isFlushed));
+        countWrite();
+    }
+
+    private List<PropagatedCommand> splitAcrossGroups(PropagatedCommand command) {
+        return target.nodes().all().size() == 1 ? List.of(command) : CommandTranslator.splitByKey(command);
+    }
+
+    private void applyWrite(PropagatedCommand command) {
+        if (pipelineBytes + command.bytes() > PIPELINE_BYTES) {
+            receiveReplies();
+        }
+        switch (command.name()) {
             case "DEL", "UNLINK", "HDEL" -> applyDelete(command);
             default -> {
-                if (command.name().equals("XADD") || command.name().equals("XTRIM")) {
-                    // A primary propagates exact trimming together with LIMIT, a combination that only replicas accept.
-                    command.removeTrimLimit();
-                }
                 expiry.applyTo(command);
                 execute(target.nodes().nodeFor(command.key()), command, _ -> countWrite());
             }
@@ -190,24 +231,22 @@ final class ReplicationApplier {
             execute(node, command, _ -> countWrite());
             return;
         }
-        // The empty arguments are placeholders for the binary key and field name, which are set below.
-        PropagatedCommand expiryQuery =
-                isField ? commandOf("HPEXPIRETIME", "", "FIELDS", 1, "") : commandOf("PEXPIRETIME", "");
-        expiryQuery.words().set(1, command.key());
-        if (isField) {
-            expiryQuery.words().set(4, command.words().get(2));
-        }
+        PropagatedCommand expiryQuery = isField
+                ? PropagatedCommand.of(
+                        "HPEXPIRETIME",
+                        command.key(),
+                        "FIELDS",
+                        1,
+                        command.words().get(2))
+                : PropagatedCommand.of("PEXPIRETIME", command.key());
         execute(node, expiryQuery, reply -> {
-            if (!SuspendedExpiry.hasPassed((isField ? reply.elements().getFirst() : reply).integer())) {
+            long deadline = (isField ? reply.elements().getFirst() : reply).integer();
+            // After the expiry of a hash's last field, Valkey also deletes the key, which no longer exists.
+            if (!SuspendedExpiry.hasPassed(deadline) && (isField || deadline != NO_SUCH_KEY)) {
                 countWrite();
             }
         });
         execute(node, command, _ -> {});
-    }
-
-    private static PropagatedCommand commandOf(Object... words) {
-        return new PropagatedCommand(
-                new ArrayList<>(Stream.of(words).map(PropagatedCommand::ascii).toList()), 0);
     }
 
     /**
@@ -277,14 +316,13 @@ final class ReplicationApplier {
     private void execute(Node node, PropagatedCommand command, Consumer<Value> replyHandler) {
         String sizeError = target.sizeLimitError(command.words());
         if (!sizeError.isEmpty()) {
-            throw new FollowException("Synap cannot execute " + describe(command) + ": " + sizeError);
+            throw new FollowException("Synap cannot execute " + command.describe() + ": " + sizeError);
         }
-        if (isInTransaction && transactionNode == null) {
-            send(node, commandOf("MULTI"), _ -> {});
+        if (isInTransaction && !node.equals(transactionNode)) {
+            // A transaction is split between shard groups. The applied offset passes it only after all its parts.
+            execOpenTransaction();
+            send(node, PropagatedCommand.of("MULTI"), _ -> {});
             transactionNode = node;
-        }
-        if (transactionNode != null && !transactionNode.equals(node)) {
-            throw new FollowException("a transaction with " + describe(command) + " has keys of several shard groups");
         }
         select(node, command);
         send(node, command, replyHandler);
@@ -292,7 +330,7 @@ final class ReplicationApplier {
 
     private void select(Node node, PropagatedCommand command) {
         if (database >= RedisNodeConnections.DATABASES) {
-            throw new FollowException("Synap has no database " + database + " for " + describe(command));
+            throw new FollowException("Synap has no database " + database + " for " + command.describe());
         }
         if (node.sendSelect(database)) {
             registerReplyHandler(node, command, _ -> {});
@@ -306,7 +344,7 @@ final class ReplicationApplier {
             transactionNode = null;
             List<Consumer<Value>> replyHandlers = List.copyOf(queuedReplyHandlers);
             queuedReplyHandlers.clear();
-            send(node, commandOf("EXEC"), all -> {
+            send(node, PropagatedCommand.of("EXEC"), all -> {
                 for (int i = 0; i < replyHandlers.size(); i++) {
                     replyHandlers.get(i).accept(all.elements().get(i));
                 }
@@ -339,17 +377,14 @@ final class ReplicationApplier {
         }
         pipeline.clear();
         pipelineBytes = 0;
+        appliedOffset = sentOffset;
     }
 
     private static RuntimeException toFatalError(PropagatedCommand command, SynapClientException failure) {
-        return RedisFollower.isDisconnect(failure)
+        return RedisFollower.isDisconnect(failure) || failure.code().equals("MOVED")
                 ? failure
                 : new FollowException(
-                        "Synap refuses " + describe(command) + ": " + failure.code() + " " + failure.detail(), failure);
-    }
-
-    /** Returns the command name and key. Values are omitted because they can be secret. */
-    private static String describe(PropagatedCommand command) {
-        return command.name() + (command.words().size() > 1 ? " " + new ImportedKey(0, command.key(), 0) : "");
+                        "Synap refuses " + command.describe() + ": " + failure.code() + " " + failure.detail(),
+                        failure);
     }
 }

@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps keys and hash fields from expiring in Synap while it follows a source. As on a replica, only the source's DEL may remove
@@ -109,7 +110,7 @@ final class SuspendedExpiry {
                 : item;
     }
 
-    /** Shifts the deadlines in a command. Since Redis 7.0 a primary sends them as absolute milliseconds. */
+    /** Shifts the deadlines in a translated command. Since Redis 7.0 a primary sends them as absolute times. */
     void applyTo(PropagatedCommand command) {
         switch (command.name()) {
             case "PEXPIREAT" -> command.set(2, shift(command.number(2), /* isFieldTtl= */ false));
@@ -131,14 +132,16 @@ final class SuspendedExpiry {
         return new FollowException("Redis sends the TTL of " + command.name() + " in a form that is not supported");
     }
 
-    /** Shifts the value of the PXAT option. The command's options start at argument index {@code from}. */
+    /** Shifts the value of PXAT or EXAT. The command's options start at argument index {@code from}. */
     private void shiftOption(PropagatedCommand command, int from, boolean isFieldTtl) {
         for (int i = from; i < command.words().size() && !command.word(i).equals("FIELDS"); i++) {
             switch (command.word(i)) {
                 case "PXAT" -> command.set(i + 1, shift(command.number(i + 1), isFieldTtl));
-                // Skips the comparison value, which could look like an option.
-                case "IFEQ", "IFNE" -> i++;
-                case "EX", "PX", "EXAT" -> throw unsupportedTtlForm(command);
+                case "EXAT" -> {
+                    command.set(i, "PXAT");
+                    command.set(i + 1, shift(TimeUnit.SECONDS.toMillis(command.number(i + 1)), isFieldTtl));
+                }
+                case "EX", "PX" -> throw unsupportedTtlForm(command);
                 default -> {
                     // Skips other options and the value of PXAT.
                 }
@@ -178,6 +181,7 @@ final class SuspendedExpiry {
                 }
             }
         }
+        nodes.requireAllSlots();
         return count[0];
     }
 

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RedisFollowTest extends RedisMigrationFixture {
 
     private static final String COMPLETE = "complete yes skipped 0";
+
+    /** The write commands that have no random template. MIGRATE is propagated as DEL. */
+    private static final String NOT_RANDOM = "flush.*|swapdb|function.*|restore|migrate|xnack|cluster.flushslot";
+
+    /** The write commands that end the import: those of arrays, slot migration and debugging. */
+    private static final String NOT_FOLLOWED = "ar.*|restore-asking|trimslots|pfdebug";
 
     private Running follow(String url, Object... options) {
         return start(Stream.concat(Stream.of("import", "--follow", url, "--spool", folder), Stream.of(options))
@@ -54,6 +61,9 @@ final class RedisFollowTest extends RedisMigrationFixture {
         content.replaceAll((_, value) -> value.replaceAll("entries-read\r\n[^\r]*", "")
                 .replaceAll("(?s)HYLL.{12}", "HYLL")
                 .replaceAll("\\$4\r\nname\r\n\\$2\r\nc\\d\r\n\\$9\r\npel-count\r\n:0\r\n\\$7\r\npending\r\n", ""));
+        // In the streams w, trimming with ACKED deletes events behind a pending one.
+        content.replaceAll(
+                (key, value) -> key.contains(" w") ? value.replaceAll("max-deleted-entry-id\r\n.*\r\n.*", "") : value);
         return content;
     }
 
@@ -69,12 +79,15 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @ParameterizedTest
     @Tag("nightly")
-    @CsvSource({"redis-server, no", "redis-server, yes", "valkey-server, no"})
+    @CsvSource({"redis-server, no", "redis-server, yes", "valkey-server, no", REDIS_8 + ", yes"})
     void randomWritesAreReplicated(String program, String diskless) throws IOException {
         RedisSampleData redis = startRedis(program, "--repl-diskless-sync", diskless, "--stream-node-max-entries", "2");
         // A blocking command times out at the next tick.
         redis.run("CONFIG SET hz 500");
-        RandomRedisWrites writes = new RandomRedisWrites(program.startsWith("valkey"));
+        RandomRedisWrites writes = new RandomRedisWrites(program);
+        assertThat(RedisSampleData.strings(theirs.call("COMMAND", "LIST", "FILTERBY", "ACLCAT", "write")))
+                .filteredOn(command -> !writes.covers(command))
+                .allMatch(command -> command.matches(NOT_RANDOM + "|" + NOT_FOLLOWED));
         writes.run(theirs, 1000);
         startSynap();
 
@@ -92,10 +105,144 @@ final class RedisFollowTest extends RedisMigrationFixture {
         assertEndsWithSameContent(follow);
         assertThat(ours.call("FCALL", "one", "0")).isEqualTo(":1\r\n");
         assertThat(ours.call("PFCOUNT", "p0")).isEqualTo(theirs.call("PFCOUNT", "p0"));
-        for (int i = 0; program.startsWith("valkey") && i < 6; i++) {
+        for (int i = 0; !program.equals("redis-server") && i < 6; i++) {
             String[] deadlines = {"HPEXPIRETIME", "h" + i, "FIELDS", "6", "f0", "f1", "f2", "f3", "f4", "f5"};
             assertThat(ours.call(deadlines)).isEqualTo(theirs.call(deadlines));
         }
+    }
+
+    @Test
+    void streamAndStringCommandsOfRedis8AreReplicated() throws IOException {
+        RedisSampleData redis = startRedis(REDIS_8, "--stream-node-max-entries", "2");
+        startSynap();
+        Running follow = following(url(""));
+
+        RandomRedisWrites writes = new RandomRedisWrites(REDIS_8);
+        for (int i = 0; i < Integer.getInteger("synap.streams", 50); i++) {
+            writes.runOnStream(theirs, "w" + i);
+        }
+        redis.run("XADD x 1 f 1", "XADD x IDMP p i * f 2", "XADD x IDMP p i MAXLEN ~ 0 * f duplicate");
+        redis.run("XGROUP CREATE x g 0", "XREADGROUP GROUP g c0 STREAMS x >", "XDELEX x DELREF IDS 1 1");
+        redis.run(
+                "SET s 1",
+                "SET s get IFDEQ "
+                        + RedisSampleData.strings(theirs.call("DIGEST", "s")).getFirst());
+        redis.run("SET s short IFEQ get GET", "MSETEX 2 a 1 b 2 EXAT 4000000000", "DELEX a");
+        redis.run("SET long " + "abc".repeat(100_001), "SET medium " + "vwxyz".repeat(9000));
+        for (String operator : List.of("DIFF", "DIFF1", "ANDOR", "ONE")) {
+            for (String sources : List.of("medium s long b", "s missing long", "missing s", "long medium medium")) {
+                redis.run("BITOP " + operator + " " + operator + sources.replace(' ', ':') + " " + sources);
+            }
+            assertThat(ours.call("BITOP", operator, "none", "missing"))
+                    .isEqualTo(theirs.call("BITOP", operator, "none", "missing"));
+        }
+        redis.run("ZADD y 5 a inf b", "ZADD z 7 b", "ZUNIONSTORE union 2 y z WEIGHTS 2 3 AGGREGATE COUNT");
+        redis.run("ZINTERSTORE common 2 y z AGGREGATE COUNT");
+
+        assertEndsWithSameContent(follow);
+        assertThat(follow.printed()).containsOnlyOnce("a client uses XACKDEL, which Synap lacks");
+    }
+
+    @Test
+    @Tag("nightly")
+    void releasedEntriesAreClaimableAfterTheSnapshotAndAfterTheStream() throws IOException {
+        RedisSampleData redis = startRedis(REDIS_8);
+        String[] release = """
+            XADD x 1 f 1; XADD x 1-1 f 1; XADD x 2 f 2; XADD x 3 f 3; XADD x 4 f 4; XADD x 5 f 5; XADD x 6 f 6
+            XGROUP CREATE x g 0; XREADGROUP GROUP g c0 COUNT 4 STREAMS x >; XNACK x g SILENT IDS 3 1 1 6
+            XNACK x g FAIL IDS 1 2; XNACK x g FATAL IDS 1 3; XNACK x g FAIL FORCE IDS 2 4 99
+            XNACK x g FATAL IDS 1 5 RETRYCOUNT 7 FORCE\
+            """.split("; |\n", -1);
+        redis.run(release);
+        redis.run("RENAME x early");
+        startSynap();
+        Running follow = following(url(""));
+        redis.run(release);
+        assertThat(follow.stop()).contains(COMPLETE);
+
+        for (String key : List.of("early", "x")) {
+            String[] pending = {"XPENDING", key, "g", "-", "+", "9"};
+            String idle = ":-?\\d+\r\n:";
+            assertThat(ours.call(pending).replaceAll(idle, ""))
+                    .isEqualTo(theirs.call(pending)
+                            .replaceAll(idle, "")
+                            .replace("" + Long.MAX_VALUE, "" + Integer.MAX_VALUE));
+            String[] claim = {"XAUTOCLAIM", key, "g", "c1", "3600000", "0"};
+            assertThat(ours.call(claim)).isEqualTo(theirs.call(claim));
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void longStreamsAreTrimmedWithADeletionPolicy() throws IOException {
+        RedisSampleData redis = startRedis(REDIS_8);
+        theirs.call("EVAL", "for i = 1, 100000 do redis.call('XADD', 'w', i, 'f', i) end", "0");
+        redis.run("XGROUP CREATE w g 99900", "XCLAIM w g c0 0 40000 60000 90000 FORCE");
+        startSynap();
+        Running follow = following(url(""));
+
+        for (String trim :
+                List.of("MAXLEN 70001 ACKED", "MINID 50000 DELREF", "MAXLEN 20000 DELREF", "MAXLEN 0 ACKED")) {
+            redis.run("XTRIM w " + trim);
+            Eventually.holds(() -> ours.call("XLEN", "w").equals(theirs.call("XLEN", "w")));
+        }
+
+        assertEndsWithSameContent(follow);
+    }
+
+    private Map<String, String> contentOf(ShardGroupCluster groups) throws IOException {
+        Map<String, String> all = new TreeMap<>();
+        for (int group = 1; group <= 2; group++) {
+            all.putAll(
+                    replicated(keep(new RawRespConnection(groups.member(group).respPort()))));
+        }
+        return all;
+    }
+
+    private Running followAgain(ShardGroupCluster groups) {
+        groups.call(1, "FLUSHALL");
+        groups.call(2, "FLUSHALL");
+        Running follow = follow(url(""));
+        follow.await("safe to switch");
+        return follow;
+    }
+
+    @Test
+    @Tag("nightly")
+    void singleRedisIsImportedAndFollowedIntoTwoShardGroups() throws IOException {
+        RedisSampleData redis = startRedis(REDIS_8);
+        redis.addSmall();
+        redis.addLarge(12_000);
+        theirs.call("FUNCTION", "LOAD", LIBRARY);
+        redis.run("COPY long:list {b}list", "COPY stream:groups {b}x", "COPY hash {b}hash DB 15");
+        ShardGroupCluster groups = startShardGroups();
+        assertThat(start("import", url(""), "--state", folder.resolve("state")).result())
+                .endsWith("skipped 0 [0]");
+        RedisSampleData.assertSame(contentOf(groups), replicated(theirs));
+        assertThat(groups.call(2, "FCALL", "one", "1", "b")).asString().isEqualTo("1");
+
+        Running follow = followAgain(groups);
+        redis.run("MSET {a}1 1 {b}1 1 {a}2 2 {b}2 2", "DEL {a}1 {b}1 {b}missing", "MSETNX {a}3 1 {b}3 1 {a}3 2");
+        redis.run("MSETEX 3 {b}4 1 {a}4 1 {b}4 2 NX EXAT 4000000000", "MSETEX 2 {a}4 5 {b}2 5 XX KEEPTTL");
+        redis.run("MULTI", "INCR a", "XACKDEL {b}x billing DELREF IDS 1 5-1", "SELECT 15", "INCR a", "INCR b", "EXEC");
+        redis.run("SWAPDB 0 15");
+        assertThat(follow.stop()).contains(COMPLETE);
+        RedisSampleData.assertSame(contentOf(groups), replicated(theirs));
+
+        redis.run("FLUSHALL", "SET a 1");
+        follow = followAgain(groups);
+        redis.run("RENAME a b");
+        assertThat(follow.result())
+                .contains("Synap refuses RENAME a: CROSSSLOT")
+                .endsWith("[1]");
+
+        follow = followAgain(groups);
+        groups.move("a", 2);
+        redis.run("SET a 2");
+        assertThat(follow.result()).contains("Synap has migrated a shard").endsWith("[1]");
+
+        groups.stop(2);
+        assertThat(start("import", "restore-ttls").result()).doesNotEndWith("[0]");
     }
 
     @Test
@@ -331,6 +478,10 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
         ours.call("FLUSHALL");
         theirs.call("EVAL", "for i = 1, 20000 do redis.call('SET', 'k' .. i, 1, 'PX', 10 * i) end", "0");
+        theirs.call(
+                "EVAL",
+                "for i = 1, 2000 do redis.call('HSETEX', 'h' .. i, 'PX', 100 * i, 'FIELDS', 1, 'f', 1) end",
+                "0");
         Running expiring = follow(url(""));
         expiring.await("safe to switch");
         assertThat(expiring.stop()).contains(COMPLETE);
@@ -407,6 +558,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
         Running follow = follow(url(""));
         follow.await("safe to switch");
         ofA.run("FLUSHALL", "MULTI", "INCR {a}n", "INCR {a}n", "EXEC");
+        ofB.run("SET c 1", "CLUSTER FLUSHSLOT 7365");
         ofB.run("XGROUP CREATE {b}events g $ MKSTREAM");
         for (RawRespConnection node : nodes) {
             node.call("FUNCTION", "LOAD", LIBRARY);
@@ -415,11 +567,9 @@ final class RedisFollowTest extends RedisMigrationFixture {
         assertThat(groups.call(1, "MGET", "{a}old", "{a}n")).asString().isEqualTo("[null, 2]");
         assertThat(groups.call(2, "PEXPIRETIME", "{b}old")).asString().isEqualTo(RedisSampleData.DEADLINE);
         assertThat(groups.call(2, "TYPE", "{b}events")).isEqualTo("stream");
+        assertThat(groups.call(1, "GET", "c")).isNull();
 
-        groups.call(1, "FLUSHALL");
-        groups.call(2, "FLUSHALL");
-        follow = follow(url(""));
-        follow.await("safe to switch");
+        follow = followAgain(groups);
         String owner = RedisSampleData.strings(theirs.call("CLUSTER", "MYID")).getFirst();
         ofB.run("CLUSTER SETSLOT 0 NODE " + owner);
         ofA.run("CLUSTER SETSLOT 0 NODE " + owner, "CLUSTER BUMPEPOCH");

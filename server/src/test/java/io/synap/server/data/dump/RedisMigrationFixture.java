@@ -37,6 +37,8 @@ abstract class RedisMigrationFixture {
 
     static final String LIBRARY = "#!lua name=shop\nredis.register_function('one', function() return 1 end)";
 
+    static final String REDIS_8 = "redis-server-8";
+
     @TempDir
     Path folder;
 

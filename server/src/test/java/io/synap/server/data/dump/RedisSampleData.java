@@ -180,7 +180,12 @@ public final class RedisSampleData {
     private String streamInfo(String key) throws IOException {
         return to.call("XINFO", "STREAM", key, "FULL", "COUNT", "1000")
                 .replaceAll("(?s)\r\nentries\r\n.*\r\ngroups\r\n", " ")
-                .replaceAll("\\$\\d+\r\n(radix-tree-\\w+|seen-time|active-time|lag)\r\n[^\r]*\r\n", "")
+                .replaceAll(
+                        "\\$\\d+\r\n"
+                                + "(radix-tree-\\w+|seen-time|active-time|lag|(idmp|pids|iids|nacked)-\\w+)\r\n"
+                                + "[^\r"
+                                + "]*\r\n",
+                        "")
                 .replaceAll("\\*\\d+\r\n", "");
     }
 
