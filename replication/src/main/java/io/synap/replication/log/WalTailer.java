@@ -80,15 +80,29 @@ public final class WalTailer implements Closeable {
      * @throws CorruptDataException if stored data is damaged
      */
     public boolean next(WalPosition end) throws IOException {
-        while (true) {
-            while (++partIndex < currentPartCount) {
-                if (consumePart()) {
-                    return true;
-                }
-            }
+        while (!nextInRecord()) {
             if (!readRecord(end)) {
                 return false;
             }
+        }
+        return true;
+    }
+
+    /** Like {@link #next}, but returns false at the end of the current record. */
+    public boolean nextInRecord() throws IOException {
+        while (++partIndex < currentPartCount) {
+            if (consumePart()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Lets a later tailer continue after the current record without a search. Does nothing within a record. */
+    public void markResumePoint() {
+        WalSegmentReader current = reader;
+        if (current != null && partIndex + 1 >= currentPartCount) {
+            sparseIndex.addRecent(new WalPosition(segment, current.offset() + current.length()), readSequences);
         }
     }
 
