@@ -46,7 +46,7 @@ public sealed interface KeyEvent<V> {
     record Unseen<V>(String key, Why why, About about) implements KeyEvent<V> {
         /** Why the event does not contain the value. */
         public enum Why {
-            /** The value has more than 64 KiB. */
+            /** The value has more than 64 KiB, or has migrated to another shard group. Read the key. */
             TOO_LARGE,
             /** The key was changed again; another event follows. */
             SUPERSEDED,

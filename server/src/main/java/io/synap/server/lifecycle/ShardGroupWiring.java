@@ -19,6 +19,7 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.data.completion.CompletionEventPublisher;
+import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.PubSubShardGroupBridge;
@@ -42,6 +43,7 @@ record ShardGroupWiring(
         ExtensionHost extensions,
         AccountAuthenticator accounts,
         PubSubService pubSub,
+        ChangeFeed changeFeed,
         RoomAuditLog audit,
         CompletionEventPublisher completions,
         ReplicatedSettingsStore settings,
@@ -77,8 +79,8 @@ record ShardGroupWiring(
     }
 
     /**
-     * Keeps the token secret, the replicated settings and the function libraries in sync across shard groups. A spare
-     * (a node outside the Raft group) calls only this method, and not {@link #connect}.
+     * Keeps the token secret, the replicated settings and the function libraries in sync across shard groups, and
+     * connects the change feed. A spare (a node outside the Raft group) calls only this method, and not {@link #connect}.
      */
     void shareState(ShardGroupRpcClient rpcClient) {
         GlobalStateSync sync = new GlobalStateSync(rpcClient);
@@ -86,6 +88,7 @@ record ShardGroupWiring(
         settings.startReplicating(sync);
         libraries.enableShardGroupSync(sync);
         sync.start();
+        changeFeed.connect(rpcClient);
     }
 
     /**

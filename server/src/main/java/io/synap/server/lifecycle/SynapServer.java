@@ -308,6 +308,7 @@ public final class SynapServer {
                     extensions.host(),
                     authenticator,
                     pubSub,
+                    changeFeed,
                     auditLog,
                     rooms.completions(),
                     settings,

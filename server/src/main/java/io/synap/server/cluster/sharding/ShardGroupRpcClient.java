@@ -150,6 +150,11 @@ public final class ShardGroupRpcClient implements ScatterGather {
         return clientFactory.topology().self();
     }
 
+    /** Returns the numbers of all groups, also on a spare. The list is empty if no group was ever added. */
+    public List<Integer> groupNumbers() {
+        return List.copyOf(clientFactory.topology().members().keySet());
+    }
+
     /** Registers the handler for one kind of RPC. */
     public <Q, R> void registerHandler(ShardGroupRpc<Q, R> rpc, RpcHandler<Q, R> handler) {
         handlerRegistry.accept(new ShardGroupRpcServer.Endpoint<>(rpc, handler));

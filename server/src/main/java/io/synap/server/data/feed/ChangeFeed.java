@@ -1,19 +1,25 @@
 package io.synap.server.data.feed;
 
+import io.synap.engine.Shard;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.thread.Threads;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the log is trimmed past a reader, a subscription gets a gap and a page read fails with CURSOR_EXPIRED. Without
  * persistence there is no log, and the methods throw NOT_SUPPORTED.
+ *
+ * <p>The log has only the changes of this shard group. Readers of other shards use a {@link ClusterFeedPoller}.
  */
 public final class ChangeFeed implements AutoCloseable {
     /** The budget for the in-flight changes of all subscribers. The minimum per subscriber takes precedence. */
@@ -53,10 +61,12 @@ public final class ChangeFeed implements AutoCloseable {
     private final ChangeFeedLimits limits;
     private final ConcurrentLinkedQueue<Runnable> commands = new ConcurrentLinkedQueue<>();
     private final Set<ChangeFeedReader> subscribers = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger clusterReaderCount = new AtomicInteger();
     private final LongAdder sentChangeCounter = new LongAdder();
     private final LongAdder gapCounter = new LongAdder();
 
     private volatile long pendingBytesMax;
+    private volatile @Nullable ShardGroupRpcClient rpcClient;
 
     // Guarded by this.
     private @Nullable ChangeFeedLoop loop;
@@ -118,13 +128,87 @@ public final class ChangeFeed implements AutoCloseable {
      * history, or to an earlier one that the current history continues.
      */
     public boolean isRetained(ChangeFeedPosition position) {
-        return requirePersistence().manifest().manifest().continues(position.history(), position.sequences())
-                && log().oldestSequences().isWithin(position.sequences());
+        return continues(position) && log().oldestSequences().isWithin(position.sequences());
+    }
+
+    boolean continues(ChangeFeedPosition position) {
+        return requirePersistence().manifest().manifest().continues(position.history(), position.sequences());
     }
 
     /** Creates the error for a position that is no longer retained. */
     public SynapException cursorExpiredError() {
-        return ChangeFeedPageReader.cursorExpiredError(oldestPosition());
+        return ChangeFeedPageReader.cursorExpiredError(oldestPosition().cursor());
+    }
+
+    // --- Shard groups ---
+
+    /** Lets this node read the logs of all shard groups, and serves its own log to them. */
+    public void connect(ShardGroupRpcClient client) {
+        client.registerHandler(
+                ChangeFeedRpcs.READ, new ChangeFeedRpcHandler(this, client, limits.catchUpsMax())::handle);
+        rpcClient = client;
+    }
+
+    ShardGroupRpcClient rpcClient() {
+        return Objects.requireNonNull(rpcClient);
+    }
+
+    /** Whether this node is a member or a spare of a cluster that has had several shard groups. */
+    boolean isSharded() {
+        ShardGroupRpcClient client = rpcClient;
+        return client != null
+                && !client.groupNumbers().isEmpty()
+                && !node.groups().recognition().isCopy();
+    }
+
+    /** Whether readers can use the logs of all groups. Otherwise they get only the changes of this group. */
+    boolean coversCluster() {
+        ShardGroupTopology topology = node.groups();
+        int level = ChangeFeedRpcs.READ.featureLevel();
+        // A group that has never responded counts as upgraded, so that its outage is an error and not a silent gap.
+        return isSharded()
+                && node.featureLevel().allows(level)
+                && topology.otherGroups().stream()
+                        .allMatch(group -> topology.supportsLevel(group, level)
+                                || topology.shardsOf(group) == 0
+                                || (topology.leader(group) == null
+                                        && topology.featureLevel(group) == ShardGroupTopology.UNREPORTED_LEVEL));
+    }
+
+    /** Whether this group has served these shards ever since a position; bit i is shard i. */
+    boolean hasServedSince(ChangeFeedPosition position, long shards) {
+        return ClusterFeedPosition.select(
+                        shards,
+                        shard -> arrivalSequence(shard) > position.sequences().get(shard))
+                == 0;
+    }
+
+    /** Returns the sequence since which this group serves a shard; Long.MAX_VALUE if it does not. */
+    private long arrivalSequence(int index) {
+        Shard shard = node.engine().shard(index);
+        if (shard.placement().equals(ShardPlacement.INITIAL) && shard.isServed()) {
+            return 0;
+        }
+        shard.lockForInspection();
+        try {
+            return shard.isServed() ? shard.lastMigrationSequence() : Long.MAX_VALUE;
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    /** Returns the equivalent position in this node's log; null unless that log has all later changes of the shards. */
+    @Nullable
+    ChangeFeedPosition toLocal(ClusterFeedPosition position) {
+        long shards = position.shards();
+        ChangeFeedPosition inGroup = position.inOneGroup();
+        if (inGroup == null || !continues(inGroup) || !hasServedSince(inGroup, shards)) {
+            return null;
+        }
+        ShardSequenceVector latest = node.resumableSequences();
+        ChangeFeedPosition local = positionAt(ShardSequenceVector.of(
+                shard -> ((shards & 1L << shard) == 0 ? latest : inGroup.sequences()).get(shard)));
+        return local.sequences().isWithin(latest) && isRetained(local) ? local : null;
     }
 
     // --- Reading ---
@@ -176,11 +260,27 @@ public final class ChangeFeed implements AutoCloseable {
         return subscription;
     }
 
-    private void registerReader(ChangeFeedReader subscriber) {
-        if (subscribers.size() >= limits.subscribersMax()) {
+    private void requireSubscriberCapacity() {
+        if (subscriberCount() >= limits.subscribersMax()) {
             throw LimitHitCounter.CHANGE_READERS.recordRefusal(new SynapException(
                     ErrorCode.OVERLOADED, "too many change feed subscribers (feed.subscribers_max)"));
         }
+    }
+
+    /** Counts a {@link ClusterFeedReader} as a subscriber. */
+    void registerClusterReader() {
+        requireSubscriberCapacity();
+        clusterReaderCount.incrementAndGet();
+        updatePendingLimit();
+    }
+
+    void unregisterClusterReader() {
+        clusterReaderCount.decrementAndGet();
+        updatePendingLimit();
+    }
+
+    private void registerReader(ChangeFeedReader subscriber) {
+        requireSubscriberCapacity();
         subscribers.add(subscriber);
         updatePendingLimit();
         submitToLoop(feedLoop -> feedLoop.add(subscriber));
@@ -188,7 +288,7 @@ public final class ChangeFeed implements AutoCloseable {
 
     /** Divides the budget for in-flight changes among the subscribers. */
     private void updatePendingLimit() {
-        long bytesPerSubscriber = TOTAL_PENDING_BYTES_MAX / Math.max(1, subscribers.size());
+        long bytesPerSubscriber = TOTAL_PENDING_BYTES_MAX / Math.max(1, subscriberCount());
         pendingBytesMax =
                 Math.min(limits.pendingBytesMax(), Math.max(SUBSCRIBER_PENDING_BYTES_MIN, bytesPerSubscriber));
     }
@@ -218,7 +318,7 @@ public final class ChangeFeed implements AutoCloseable {
 
     /** The number of subscribers, including waiting requests. */
     public int subscriberCount() {
-        return subscribers.size();
+        return subscribers.size() + clusterReaderCount.get();
     }
 
     /** The number of operations that the slowest subscriber has not read. */
@@ -241,6 +341,14 @@ public final class ChangeFeed implements AutoCloseable {
     /** The number of gaps that were reported. */
     public long gapCount() {
         return gapCounter.sum();
+    }
+
+    void countSentChange() {
+        sentChangeCounter.increment();
+    }
+
+    void countGap() {
+        gapCounter.increment();
     }
 
     // --- The thread ---
@@ -316,15 +424,19 @@ public final class ChangeFeed implements AutoCloseable {
         failAll(new SynapException(ErrorCode.SHUTTING_DOWN));
     }
 
-    String formatCursor(ShardSequenceVector position) {
-        return new ChangeFeedPosition(historyId(), position).cursor();
+    ChangeFeedPosition positionAt(ShardSequenceVector sequences) {
+        return new ChangeFeedPosition(historyId(), sequences);
+    }
+
+    DataNode node() {
+        return node;
     }
 
     private ReplicationHistoryId historyId() {
         return requirePersistence().history().id();
     }
 
-    private OperationLog log() {
+    OperationLog log() {
         return requirePersistence().log();
     }
 

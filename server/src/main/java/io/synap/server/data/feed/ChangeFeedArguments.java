@@ -13,24 +13,13 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Reads the arguments of requests for changes. Stateless. */
 final class ChangeFeedArguments {
-    /** The cursor value with which a client asks for the oldest change. */
-    static final String FIRST = "first";
-
     private static final int PATTERNS_MAX = 100;
     private static final int PATTERN_CHARS_MAX = 1024;
 
     private ChangeFeedArguments() {}
-
-    /**
-     * The start position of a subscription.
-     *
-     * @param recovered false if changes after the requested position are no longer in the log
-     */
-    record Start(ChangeFeedPosition position, boolean recovered) {}
 
     /** Builds a filter from the request's families (object types such as kv or queue) and name patterns. */
     static ChangeFeedFilter filter(CommandCall call) {
@@ -108,33 +97,13 @@ final class ChangeFeedArguments {
         return List.of();
     }
 
-    /** The position of a cursor; without a cursor, the position after all changes so far. */
-    static ChangeFeedPosition position(ChangeFeed feed, @Nullable String cursor) {
-        if (cursor == null || cursor.isEmpty()) {
-            return feed.latestPosition();
-        }
-        return cursor.equals(FIRST) ? feed.oldestPosition() : feed.parseCursor(cursor);
-    }
-
-    /** Like {@link #position}, but falls back to the oldest change if the log has been trimmed past the cursor. */
-    static Start start(ChangeFeed feed, @Nullable String cursor) {
-        return startAtOrOldest(feed, position(feed, cursor));
-    }
-
-    /** Returns the start after a version of a key. The list must hold exactly one key without wildcards. */
-    static Start after(ChangeFeed feed, List<String> keys, long version) {
+    /** Returns the key to which {@code from_version} refers. The list must hold exactly one key without wildcards. */
+    static String versionedKey(List<String> keys) {
         if (keys.size() != 1 || isPattern(keys.getFirst())) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT, "'from_version' requires exactly one key without wildcards");
         }
-        int shard = HashSlots.shardOf(keys.getFirst().getBytes(StandardCharsets.UTF_8));
-        return startAtOrOldest(feed, feed.positionAfterVersion(shard, version));
-    }
-
-    private static Start startAtOrOldest(ChangeFeed feed, ChangeFeedPosition position) {
-        return feed.isRetained(position)
-                ? new Start(position, /* recovered= */ true)
-                : new Start(feed.oldestPosition(), /* recovered= */ false);
+        return keys.getFirst();
     }
 
     private static boolean isPattern(String key) {

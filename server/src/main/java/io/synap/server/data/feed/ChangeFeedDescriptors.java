@@ -9,6 +9,7 @@ import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 
 import io.synap.protocol.command.CommandFamily;
@@ -56,10 +57,13 @@ public final class ChangeFeedDescriptors {
                     string("group", "The consumer group."),
                     string("group_base64", "The field as base64, if it is not UTF-8."),
                     integer("count", "The number of messages or events."),
-                    flag("truncated", "The value is omitted, because it has more than 64 KiB or is a collection."),
+                    flag(
+                            "truncated",
+                            "The value is omitted, because it has more than 64 KiB, is a collection or has migrated."),
                     integer("value_bytes", "The length of a value that is omitted."),
                     flag("superseded", "The key has changed again, and a later change has the value."),
                     string("value_type", "The type of a collection."),
+                    array("shards", INTEGER, "The shards that a flush or swap affects, with several shard groups."),
                     integer("database", "The database, if it is not 0.")));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
@@ -74,14 +78,16 @@ public final class ChangeFeedDescriptors {
                     FAMILY, FAMILIES, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS, FEED_CURSOR))
             .returns(pageOf(CHANGE, "The changes, in their order."))
             .with(CommandTrait.WAITS)
+            .with(CommandTrait.ON_LEADER)
             .route(get("/api/v1/changes")
                     .withSummary("List the changes after a cursor in their order; with wait_ms, wait for a change."
                             + " Without a cursor the list starts now, with cursor=first at the oldest"
                             + " change; 410 if the changes after the cursor were removed.")
                     .query(optional(
                             FEED_CURSOR, FAMILY, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS)));
-    static final CommandSpec CHANGES_SUBSCRIBE =
-            changes("subscribe", "Subscribes to the change feed.").with(CommandTrait.ON_MEMBER);
+    static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the change feed.")
+            .with(CommandTrait.ON_LEADER)
+            .with(CommandTrait.ON_MEMBER);
     static final CommandSpec CHANGES_UNSUBSCRIBE = changes("unsubscribe", "Ends a subscription to changes.")
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);

@@ -43,6 +43,12 @@ public record ChangeFeedEntry(
         /** The key was changed again, so the value after this change is unknown. */
         record Superseded() implements Detail {}
 
+        /** The value is not in the log, and has migrated to another shard group. */
+        record Migrated() implements Detail {}
+
+        /** The flush or swap affects only these shards; bit i is shard i. */
+        record InShards(long shards) implements Detail {}
+
         /** The key was renamed. */
         record RenamedTo(Bytes target) implements Detail {}
 
@@ -56,7 +62,15 @@ public record ChangeFeedEntry(
         record InGroup(Bytes group) implements Detail {}
     }
 
-    private static final int OVERHEAD_BYTES = 512;
+    static final int OVERHEAD_BYTES = 512;
+
+    ChangeFeedEntry withDetail(Detail other) {
+        return new ChangeFeedEntry(objectType, operation, database, name, shard, sequence, timeMillis, other, cursor);
+    }
+
+    ChangeFeedEntry withCursor(String other) {
+        return new ChangeFeedEntry(objectType, operation, database, name, shard, sequence, timeMillis, detail, other);
+    }
 
     /** Hides the other name of a rename: the source appears as deleted, and the target as set. */
     ChangeFeedEntry withoutRenameCounterpart() {
@@ -87,6 +101,8 @@ public record ChangeFeedEntry(
             case Detail.Collection ignored -> 0;
             case Detail.LongValue ignored -> 0;
             case Detail.Superseded ignored -> 0;
+            case Detail.Migrated ignored -> 0;
+            case Detail.InShards ignored -> 0;
             case Detail.RenamedTo renamed -> renamed.target().length();
             case Detail.Count ignored -> 0;
             case Detail.InGroup inGroup -> inGroup.group().length();

@@ -2,10 +2,12 @@ package io.synap.server.data.feed;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.data.feed.ChangeFeedEntry.Detail;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -16,9 +18,11 @@ import java.util.Set;
  */
 public final class ChangeFeedFilter {
     private final EnumSet<ChangedObjectType> families;
+    private final List<String> patternTexts;
     private final List<Glob> patterns;
     private final EffectivePermissions permissions;
     private final boolean allDatabases;
+    private final long pinnedShards;
 
     /**
      * @param families empty for all
@@ -26,25 +30,50 @@ public final class ChangeFeedFilter {
      * @param permissions the client's permissions
      */
     public ChangeFeedFilter(Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions permissions) {
-        this(families, patterns, permissions, /* allDatabases= */ true);
+        this(families, patterns, permissions, /* allDatabases= */ true, 0);
     }
 
     /** Creates the filter of a key watch, which sees only database 0, like the commands that read the keys. */
     public static ChangeFeedFilter ofKeys(List<String> patterns, EffectivePermissions permissions) {
-        return new ChangeFeedFilter(EnumSet.of(ChangedObjectType.KV), patterns, permissions, /* allDatabases= */ false);
+        return new ChangeFeedFilter(
+                EnumSet.of(ChangedObjectType.KV), patterns, permissions, /* allDatabases= */ false, 0);
     }
 
     private ChangeFeedFilter(
             Set<ChangedObjectType> families,
             List<String> patterns,
             EffectivePermissions permissions,
-            boolean allDatabases) {
+            boolean allDatabases,
+            long pinnedShards) {
+        this.pinnedShards = pinnedShards;
+        this.patternTexts = List.copyOf(patterns);
         this.allDatabases = allDatabases;
         this.permissions = permissions;
         this.families = families.isEmpty() ? EnumSet.allOf(ChangedObjectType.class) : EnumSet.copyOf(families);
         this.patterns = patterns.stream()
                 .map(pattern -> new Glob(pattern.getBytes(StandardCharsets.UTF_8)))
                 .toList();
+    }
+
+    /** Returns a filter whose reader ends just before a migration of one of these shards; bit i is shard i. */
+    ChangeFeedFilter untilMigrationOf(long shards) {
+        return new ChangeFeedFilter(families, patternTexts, permissions, allDatabases, shards);
+    }
+
+    boolean isKeyWatch() {
+        return !allDatabases;
+    }
+
+    boolean endsAtMigrationOf(int shard) {
+        return (pinnedShards & 1L << shard) != 0;
+    }
+
+    Set<ChangedObjectType> families() {
+        return Collections.unmodifiableSet(families);
+    }
+
+    List<String> patternTexts() {
+        return patternTexts;
     }
 
     /** Returns the literal prefixes of the patterns. Every matching name starts with one of them. */
@@ -54,21 +83,21 @@ public final class ChangeFeedFilter {
                 : patterns.stream().map(Glob::literalPrefix).toList();
     }
 
-    boolean matches(OperationChangeDecoder decoder) {
-        if (!families.contains(decoder.objectType()) || (!allDatabases && !decoder.affectsDatabaseZero())) {
+    boolean matches(ChangeHeader change) {
+        if (!families.contains(change.objectType()) || (!allDatabases && !change.affectsDatabaseZero())) {
             return false;
         }
-        if (!permissions.isUnlimited() && !mayRead(decoder)) {
+        if (!permissions.isUnlimited() && !mayRead(change)) {
             return false;
         }
         if (patterns.isEmpty()) {
             return true;
         }
-        if (!decoder.hasName()) {
-            return decoder.objectType() == ChangedObjectType.KV;
+        if (!change.hasName()) {
+            return change.objectType() == ChangedObjectType.KV;
         }
         for (int i = 0; i < patterns.size(); i++) {
-            if (patterns.get(i).matches(decoder.nameAddress(), decoder.nameLength())) {
+            if (patterns.get(i).matches(change.nameAddress(), change.nameLength())) {
                 return true;
             }
         }
@@ -76,21 +105,22 @@ public final class ChangeFeedFilter {
     }
 
     /** A change that {@link #matches}, without the other name of a rename if the client may not read it. */
-    ChangeFeedEntry visibleChange(OperationChangeDecoder decoder) {
-        long other = permissions.isUnlimited() ? 0 : decoder.renameCounterpart();
-        boolean readable = other == 0
-                || permissions.allows(
-                        decoder.objectType().domain(),
-                        Permission.READ,
-                        EncodedOperation.keyAddress(other),
-                        EncodedOperation.keyLength(other));
-        return readable ? decoder.currentChange() : decoder.currentChange().withoutRenameCounterpart();
+    ChangeFeedEntry visibleChange(ChangeFeedEntry change) {
+        Bytes other = null;
+        if (change.detail() instanceof Detail.RenamedTo renamed) {
+            other = renamed.target();
+        } else if (change.detail() instanceof Detail.RenamedFrom renamed) {
+            other = renamed.source();
+        }
+        boolean readable =
+                other == null || permissions.allows(change.objectType().domain(), Permission.READ, other.toArray());
+        return readable ? change : change.withoutRenameCounterpart();
     }
 
-    private boolean mayRead(OperationChangeDecoder decoder) {
-        PermissionDomain domain = decoder.objectType().domain();
-        return decoder.hasName()
-                ? permissions.allows(domain, Permission.READ, decoder.nameAddress(), decoder.nameLength())
+    private boolean mayRead(ChangeHeader change) {
+        PermissionDomain domain = change.objectType().domain();
+        return change.hasName()
+                ? permissions.allows(domain, Permission.READ, change.nameAddress(), change.nameLength())
                 : permissions.allowsAny(domain, Permission.READ);
     }
 }

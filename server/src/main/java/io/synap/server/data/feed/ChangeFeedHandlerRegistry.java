@@ -1,5 +1,6 @@
 package io.synap.server.data.feed;
 
+import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
@@ -22,6 +23,7 @@ public final class ChangeFeedHandlerRegistry {
     private static final int LIMIT_DEFAULT = 100;
 
     private final ChangeFeed feed;
+    private final ClusterFeedPoller poller;
     private final CommandLimits limits;
     private final ChangeJsonWriter json = new ChangeJsonWriter();
     private final ChangeSubscriptionSource changeSource;
@@ -29,11 +31,16 @@ public final class ChangeFeedHandlerRegistry {
 
     /** Adds the commands to the registry. */
     public ChangeFeedHandlerRegistry(
-            ChangeFeed feed, ShardAccessor accessor, CommandLimits limits, CommandRegistry registry) {
+            ChangeFeed feed,
+            ShardAccessor accessor,
+            EventExecutor loop,
+            CommandLimits limits,
+            CommandRegistry registry) {
         this.feed = feed;
+        this.poller = new ClusterFeedPoller(feed, loop);
         this.limits = limits;
-        this.changeSource = new ChangeSubscriptionSource(feed, json);
-        this.keyWatchSource = new KeyWatchSubscriptionSource(feed, accessor, json);
+        this.changeSource = new ChangeSubscriptionSource(poller, json);
+        this.keyWatchSource = new KeyWatchSubscriptionSource(poller, accessor, json);
         registry.add(ChangeFeedDescriptors.CHANGES_READ, this::read);
         registry.add(
                 ChangeFeedDescriptors.CHANGES_SUBSCRIBE,
@@ -83,14 +90,30 @@ public final class ChangeFeedHandlerRegistry {
         long requestedWaitMillis = IntegerArguments.millis(arguments, CommonCommandFields.WAIT_MS);
         ChangeFeedFilter filter = ChangeFeedArguments.filter(call);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
-        ChangeFeedPosition from = ChangeFeedArguments.position(feed, cursor);
-        if (requestedWaitMillis == 0 && (cursor == null || cursor.isEmpty())) {
-            // The page is necessarily empty. Clients use such a request to get their first cursor.
-            write(call.out(), limit, new ChangeFeedPage(List.of(), from.cursor()));
+        ChangeFeedStart start = ChangeFeedStart.of(feed, cursor, -1L);
+        // Such a page is necessarily empty. Clients use it to get their first cursor.
+        boolean isEmpty = requestedWaitMillis == 0 && (cursor == null || cursor.isEmpty());
+        if (isEmpty && start instanceof ChangeFeedStart.Local local) {
+            write(
+                    call.out(),
+                    limit,
+                    new ChangeFeedPage(List.of(), local.position().cursor()));
             return;
         }
         long waitMillis = Math.min(requestedWaitMillis, limits.waitMillisMax());
-        CompletableFuture<ChangeFeedPage> read = feed.read(from, filter, limit, waitMillis);
+        CompletableFuture<ChangeFeedPage> read = switch (start) {
+            case ChangeFeedStart.Local(ChangeFeedPosition from, boolean recovered) ->
+                recovered
+                        ? feed.read(
+                                from,
+                                filter.untilMigrationOf(
+                                        feed.coversCluster() || feed.hasServedSince(from, -1L) ? -1L : 0),
+                                limit,
+                                waitMillis)
+                        : CompletableFuture.failedFuture(feed.cursorExpiredError());
+            case ChangeFeedStart.Cluster(ClusterFeedPosition from) ->
+                new ClusterFeedPageReader(poller, from, filter, isEmpty ? 0 : limit, waitMillis).start();
+        };
         call.await(read, page -> write(call.out(), limit, page));
         if (waitMillis > 0) {
             call.onCancel(() -> read.cancel(false));

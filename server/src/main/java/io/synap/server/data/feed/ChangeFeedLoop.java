@@ -64,7 +64,7 @@ final class ChangeFeedLoop implements Runnable {
     /** The readers that catch up with their own tailer. */
     private final ArrayList<ChangeFeedReader> catchingUp = new ArrayList<>();
     /** The readers that share the tailer at the end of the log. */
-    private final ChangeFeedReaderIndex liveReaders = new ChangeFeedReaderIndex();
+    private final ChangeFeedReaderIndex<ChangeFeedReader> liveReaders = new ChangeFeedReaderIndex<>();
 
     private @Nullable WalTailer sharedTailer;
     private @Nullable ShardAccessor accessor;
@@ -255,6 +255,9 @@ final class ChangeFeedLoop implements Runnable {
      * changes).
      */
     private void offerToLiveReaders(OperationChangeDecoder changeDecoder, WalTailer tailer) {
+        if (changeDecoder.changesPlacement()) {
+            liveReaders.removeIf(reader -> endsAtMigration(reader, tailer));
+        }
         boolean anyFull = false;
         while (changeDecoder.next()) {
             for (ChangeFeedReader reader : changeDecoder.hasName()
@@ -277,6 +280,20 @@ final class ChangeFeedLoop implements Runnable {
                 return false;
             });
         }
+    }
+
+    /** Ends a reader just before the current placement change, if its filter asks for that. Returns whether it does. */
+    private boolean endsAtMigration(ChangeFeedReader reader, WalTailer tailer) {
+        if (!reader.filter().endsAtMigrationOf(tailer.shard())) {
+            return false;
+        }
+        long[] sequences = tailer.consumedSequences().toArray();
+        sequences[tailer.shard()]--;
+        advanceAndFlush(reader, ShardSequenceVector.of(sequences));
+        if (!stopping) {
+            reader.onMigration(tailer.shard());
+        }
+        return true;
     }
 
     /** Records the position that a reader has reached, and delivers its changes. */
@@ -362,6 +379,9 @@ final class ChangeFeedLoop implements Runnable {
                 if (tailer.next(end)) {
                     bytes += EncodedOperation.length(tailer.operationAddress());
                     changeDecoder.beginOperation(tailer, reader.wantsCursors());
+                    if (changeDecoder.changesPlacement() && endsAtMigration(reader, tailer)) {
+                        return true;
+                    }
                     while (changeDecoder.next()) {
                         if (reader.offer(changeDecoder)) {
                             sentChangeCounter.increment();
@@ -388,7 +408,11 @@ final class ChangeFeedLoop implements Runnable {
             pauseOrRequeue(reader);
             return true;
         }
-        if (atEnd && sharedTailerAtEnd && tailer.isPastStart()) {
+        // A mark of another thread can start a tailer beyond this end, where the shared tailer would repeat changes.
+        if (atEnd
+                && sharedTailerAtEnd
+                && tailer.isPastStart()
+                && tailer.startPosition().compareTo(end) <= 0) {
             catchingUp.remove(reader);
             promoteToLive(reader);
         }
@@ -438,7 +462,7 @@ final class ChangeFeedLoop implements Runnable {
         currentAccessor.refreshClockAndBudget();
         OperationChangeDecoder current = decoder;
         if (current == null) {
-            current = new OperationChangeDecoder(currentAccessor, history, tailer);
+            current = new OperationChangeDecoder(currentAccessor, history, tailer, /* mergesShards= */ true);
             decoder = current;
         }
         return current;

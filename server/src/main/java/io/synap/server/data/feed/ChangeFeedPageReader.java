@@ -14,7 +14,7 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
     /** The time limit of a search for matching changes. After it, a short page is returned. */
     private static final long SEARCH_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
     /** Maximum size of a page, regardless of its limit. */
-    private static final int BYTES_MAX = 4 << 20;
+    static final int BYTES_MAX = 4 << 20;
 
     private final ReplicationHistoryId history;
     /**
@@ -100,15 +100,20 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
 
     @Override
     void onLogTrimmed(ShardSequenceVector oldest) {
-        fail(cursorExpiredError(new ChangeFeedPosition(history, oldest)));
+        fail(cursorExpiredError(new ChangeFeedPosition(history, oldest).cursor()));
+    }
+
+    @Override
+    void onMigration(int shard) {
+        complete();
     }
 
     /** The error for a cursor whose next changes were removed. */
-    static SynapException cursorExpiredError(ChangeFeedPosition oldest) {
+    static SynapException cursorExpiredError(String oldestCursor) {
         return new SynapException(
                 ErrorCode.CURSOR_EXPIRED,
                 "the changes after the cursor were removed; reload the state, or continue at the oldest cursor: "
-                        + oldest.cursor());
+                        + oldestCursor);
     }
 
     @Override

@@ -9,39 +9,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A reader of the feed and its position. Confined to the feed's thread, except where stated. */
-abstract class ChangeFeedReader {
+abstract class ChangeFeedReader extends ChangeFeedReaderIndex.Entry {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedReader.class);
 
-    private final ChangeFeedFilter filter;
     private volatile ShardSequenceVector position;
     private @Nullable WalTailer tailer;
-    private long lastSearchId;
 
     ChangeFeedReader(ChangeFeedFilter filter, ShardSequenceVector position) {
-        this.filter = filter;
+        super(filter);
         this.position = position;
-    }
-
-    final ChangeFeedFilter filter() {
-        return filter;
-    }
-
-    /**
-     * Marks the reader as found by an index search. Returns false if that search has already found it through another
-     * pattern.
-     */
-    final boolean markVisited(long searchId) {
-        boolean first = lastSearchId != searchId;
-        lastSearchId = searchId;
-        return first;
     }
 
     /** Adds a change if the filter matches; returns whether it does. */
     boolean offer(OperationChangeDecoder decoder) {
-        if (!filter.matches(decoder)) {
+        if (!filter().matches(decoder)) {
             return false;
         }
-        add(filter.visibleChange(decoder));
+        add(filter().visibleChange(decoder.currentChange()));
         return true;
     }
 
@@ -106,6 +90,9 @@ abstract class ChangeFeedReader {
      * position.
      */
     abstract void onLogTrimmed(ShardSequenceVector oldest);
+
+    /** Ends the reader, whose position is just before a migration of the shard. */
+    abstract void onMigration(int shard);
 
     /** The deadline by System.nanoTime; Long.MAX_VALUE for none. */
     abstract long deadlineNanos();

@@ -9,23 +9,47 @@ import java.util.function.Predicate;
 
 /**
  * Indexes the live readers by the literal prefixes of their patterns, so that a change costs nothing for the watchers
- * of other keys. Confined to the feed's thread.
+ * of other keys. Confined to one thread.
  */
-final class ChangeFeedReaderIndex {
+final class ChangeFeedReaderIndex<R extends ChangeFeedReaderIndex.Entry> {
+    /** A reader that can be in one index. */
+    abstract static class Entry {
+        private final ChangeFeedFilter filter;
+        private long lastSearchId;
+
+        Entry(ChangeFeedFilter filter) {
+            this.filter = filter;
+        }
+
+        final ChangeFeedFilter filter() {
+            return filter;
+        }
+
+        /**
+         * Marks the reader as found by an index search. Returns false if that search has already found it through another
+         * pattern.
+         */
+        final boolean markVisited(long searchId) {
+            boolean first = lastSearchId != searchId;
+            lastSearchId = searchId;
+            return first;
+        }
+    }
+
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
-    private final List<ChangeFeedReader> all = new ArrayList<>();
+    private final List<R> all = new ArrayList<>();
 
     /** The readers by the hash of a prefix. A collision only adds candidates. */
-    private final LongObjectHashMap<List<ChangeFeedReader>> byPrefix = new LongObjectHashMap<>();
+    private final LongObjectHashMap<List<R>> byPrefix = new LongObjectHashMap<>();
 
-    private final List<ChangeFeedReader> candidateBuffer = new ArrayList<>();
+    private final List<R> candidateBuffer = new ArrayList<>();
     private long searchId;
 
     /** An upper bound for the length of the indexed prefixes. */
     private int prefixBytesMax;
 
-    List<ChangeFeedReader> all() {
+    List<R> all() {
         return Collections.unmodifiableList(all);
     }
 
@@ -33,7 +57,7 @@ final class ChangeFeedReaderIndex {
         return all.isEmpty();
     }
 
-    void add(ChangeFeedReader reader) {
+    void add(R reader) {
         all.add(reader);
         for (byte[] prefix : reader.filter().prefixes()) {
             byPrefix.computeIfAbsent(hash(prefix), _ -> new ArrayList<>(1)).add(reader);
@@ -42,7 +66,7 @@ final class ChangeFeedReaderIndex {
     }
 
     /** Calls the predicate once for each reader. */
-    void removeIf(Predicate<ChangeFeedReader> predicate) {
+    void removeIf(Predicate<R> predicate) {
         all.removeIf(reader -> {
             boolean isRemoved = predicate.test(reader);
             if (isRemoved) {
@@ -52,8 +76,8 @@ final class ChangeFeedReaderIndex {
         });
     }
 
-    private void removeFromBucket(long hash, ChangeFeedReader reader) {
-        List<ChangeFeedReader> bucket = byPrefix.get(hash);
+    private void removeFromBucket(long hash, R reader) {
+        List<R> bucket = byPrefix.get(hash);
         bucket.remove(reader);
         if (bucket.isEmpty()) {
             byPrefix.remove(hash);
@@ -61,7 +85,7 @@ final class ChangeFeedReaderIndex {
     }
 
     /** The readers whose patterns can match a name, each once. Valid until the next call. */
-    List<ChangeFeedReader> candidates(long nameAddress, int length) {
+    List<R> candidates(long nameAddress, int length) {
         candidateBuffer.clear();
         searchId++;
         // Look up every prefix of the name, starting with the empty one.
@@ -75,7 +99,7 @@ final class ChangeFeedReaderIndex {
     }
 
     private void collectBucket(long hash) {
-        List<ChangeFeedReader> bucket = byPrefix.get(hash);
+        List<R> bucket = byPrefix.get(hash);
         for (int i = 0; bucket != null && i < bucket.size(); i++) {
             if (bucket.get(i).markVisited(searchId)) {
                 candidateBuffer.add(bucket.get(i));

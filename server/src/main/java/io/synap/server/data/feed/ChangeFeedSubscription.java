@@ -87,7 +87,15 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
 
     @Override
     void onLogTrimmed(ShardSequenceVector oldest) {
-        listener.onGap(feed.formatCursor(position()));
+        listener.onGap(feed.positionAt(position()).cursor());
+    }
+
+    @Override
+    void onMigration(int shard) {
+        if (!closed) {
+            close();
+            listener.onMigration(shard, feed.positionAt(position()));
+        }
     }
 
     @Override

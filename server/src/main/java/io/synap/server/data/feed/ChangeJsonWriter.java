@@ -81,6 +81,14 @@ final class ChangeJsonWriter {
                         .name("truncated")
                         .flag(true);
             case Detail.Superseded ignored -> out.name("superseded").flag(true);
+            case Detail.Migrated ignored -> out.name("truncated").flag(true);
+            case Detail.InShards(long shards) -> {
+                out.name("shards").beginArray();
+                for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+                    out.number(Long.numberOfTrailingZeros(remaining));
+                }
+                out.endArray();
+            }
             case Detail.RenamedTo renamed -> writeName(out, "to", renamed.target());
             case Detail.RenamedFrom renamed -> {
                 writeName(out, "from", renamed.source());

@@ -7,19 +7,19 @@ import io.synap.server.core.dispatch.SubscriptionSource;
 
 /** Opens subscriptions to the changes of all families. Confined to one event loop. */
 final class ChangeSubscriptionSource implements SubscriptionSource {
-    private final ChangeFeed feed;
+    private final ClusterFeedPoller poller;
     private final ChangeEventCache events;
 
-    ChangeSubscriptionSource(ChangeFeed feed, ChangeJsonWriter json) {
-        this.feed = feed;
+    ChangeSubscriptionSource(ClusterFeedPoller poller, ChangeJsonWriter json) {
+        this.poller = poller;
         this.events = new ChangeEventCache("change", json::writeFeedMembers);
     }
 
     @Override
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         ChangeFeedFilter filter = ChangeFeedArguments.filter(call);
-        ChangeFeedArguments.Start start =
-                ChangeFeedArguments.start(feed, call.arguments().textOrNull(ChangeFeedDescriptors.FEED_CURSOR));
-        return new ChangeFeedClientSubscription(feed, start.position(), start.recovered(), filter, events, sink);
+        ChangeFeedStart start =
+                ChangeFeedStart.of(poller.feed(), call.arguments().textOrNull(ChangeFeedDescriptors.FEED_CURSOR), -1L);
+        return new ChangeFeedClientSubscription(poller, start, -1L, filter, events, sink);
     }
 }

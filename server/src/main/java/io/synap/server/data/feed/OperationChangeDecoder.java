@@ -1,15 +1,18 @@
 package io.synap.server.data.feed;
 
+import io.synap.engine.Shard;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.RoomAppendCursor;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.core.node.ShardAccessor;
@@ -23,10 +26,9 @@ import org.jspecify.annotations.Nullable;
  * operation, which moves a shard's clock forward, gives one for each key that it expired. A log record can hold several
  * operations, called its parts. Operations and names are native memory addresses.
  *
- * <p>A {@link ChangeFeedEntry} is created only for changes that a reader wants. Confined to the feed's thread and
- * reused.
+ * <p>A {@link ChangeFeedEntry} is created only for changes that a reader wants. Confined to one thread and reused.
  */
-final class OperationChangeDecoder {
+final class OperationChangeDecoder implements ChangeHeader {
     /** Maximum length of a value in a change. */
     static final int VALUE_BYTES_MAX = 64 * 1024;
 
@@ -35,6 +37,7 @@ final class OperationChangeDecoder {
 
     private final ShardAccessor accessor;
     private final Supplier<ReplicationHistoryId> history;
+    private final boolean mergesShards;
     private final OperationBodyReader body = new OperationBodyReader();
     private final RoomAppendCursor appendCursor = new RoomAppendCursor();
 
@@ -61,7 +64,13 @@ final class OperationChangeDecoder {
     private boolean isLastChange;
     private @Nullable ChangeFeedEntry cachedChange;
 
-    OperationChangeDecoder(ShardAccessor accessor, Supplier<ReplicationHistoryId> history, WalTailer initialTailer) {
+    /** @param mergesShards whether a flush or swap, which is logged for each shard, gives a change only for the last */
+    OperationChangeDecoder(
+            ShardAccessor accessor,
+            Supplier<ReplicationHistoryId> history,
+            WalTailer initialTailer,
+            boolean mergesShards) {
+        this.mergesShards = mergesShards;
         this.accessor = accessor;
         this.history = history;
         this.tailer = initialTailer;
@@ -79,8 +88,7 @@ final class OperationChangeDecoder {
             body.wrap(operation);
         }
         // These operations produce no change: internal bookkeeping (skipped sequences, stored replies, moving events to
-        // disk, migrations, system records), and operations marked as having no keyspace event. A flush or swap is
-        // logged for each shard, but reported only for the last.
+        // disk, migrations, system records), and operations marked as having no keyspace event.
         isExhausted = type == OperationType.SKIP
                 || type == OperationType.REMEMBER
                 || type == OperationType.ROOM_SEAL
@@ -88,7 +96,16 @@ final class OperationChangeDecoder {
                 || OperationType.isMigrationType(type)
                 || OperationType.isSystemRecordType(type)
                 || (event == KeyspaceEventType.NONE && type != OperationType.ROOM_DELETE)
-                || (affectsWholeDatabase() && isRepeatedInNextPart());
+                || (mergesShards && affectsWholeDatabase() && isRepeatedInNextPart());
+    }
+
+    boolean changesPlacement() {
+        return type == OperationType.MOVE_PLACE;
+    }
+
+    /** Returns the placement of an operation that {@link #changesPlacement}. */
+    ShardPlacement placement() {
+        return OperationCodec.readPlacement(body.wrap(operation));
     }
 
     private boolean affectsWholeDatabase() {
@@ -105,7 +122,8 @@ final class OperationChangeDecoder {
         return EncodedOperation.database(operation);
     }
 
-    boolean affectsDatabaseZero() {
+    @Override
+    public boolean affectsDatabaseZero() {
         return database() == 0 || (type == OperationType.SWAP_DATABASES && EncodedOperation.argument(operation) == 0);
     }
 
@@ -130,20 +148,23 @@ final class OperationChangeDecoder {
         return true;
     }
 
-    ChangedObjectType objectType() {
+    @Override
+    public ChangedObjectType objectType() {
         return objectType;
     }
 
-    /** Whether the change affects one named object, rather than a whole database or the system. */
-    boolean hasName() {
+    @Override
+    public boolean hasName() {
         return listsExpiredKeys || (!affectsWholeDatabase() && objectType != ChangedObjectType.SYSTEM);
     }
 
-    long nameAddress() {
+    @Override
+    public long nameAddress() {
         return nameAddress;
     }
 
-    int nameLength() {
+    @Override
+    public int nameLength() {
         return nameLength;
     }
 
@@ -208,7 +229,7 @@ final class OperationChangeDecoder {
      * Returns the operation on the other key of a rename; 0 if this is not a rename. The target key is logged first,
      * possibly in several operations.
      */
-    long renameCounterpart() {
+    private long renameCounterpart() {
         if (event != KeyspaceEventType.RENAME_TO && event != KeyspaceEventType.RENAME_FROM) {
             return 0;
         }
@@ -275,9 +296,13 @@ final class OperationChangeDecoder {
     /** Returns the key's current value if this operation wrote it, otherwise {@link Detail.Superseded}. */
     private Detail storedValueOrSuperseded() {
         accessor.selectDatabase(database());
-        // Read the local shard even if it has since migrated to another group.
-        long entry = accessor.openShardOrPlaceholder(tailer.shard()).peek(nameAddress, nameLength, accessor.now());
+        Shard shard = accessor.openIfServed(tailer.shard());
         try {
+            if (shard == null) {
+                // No later change may exist, so the client must read the key.
+                return new Detail.Migrated();
+            }
+            long entry = shard.peek(nameAddress, nameLength, accessor.now());
             if (entry == 0 || KeyValueEntry.version(entry) != tailer.sequence()) {
                 return new Detail.Superseded();
             }

@@ -207,7 +207,11 @@ public enum ServerFeature {
         @Override
         void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             ChangeFeedHandlerRegistry feed = new ChangeFeedHandlerRegistry(
-                    handlerDependencies.changes(), loop.access, handlerDependencies.limits(), loop.registry);
+                    handlerDependencies.changes(),
+                    loop.access,
+                    loop.executor.timers(),
+                    handlerDependencies.limits(),
+                    loop.registry);
             loop.subscriptions.addAll(feed.livePaths());
         }
     },

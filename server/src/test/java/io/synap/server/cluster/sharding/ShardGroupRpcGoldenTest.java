@@ -16,6 +16,7 @@ import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
@@ -222,6 +223,7 @@ final class ShardGroupRpcGoldenTest {
         return switch (value) {
             case null -> "null";
             case byte[] bytes -> describe(Bytes.of(bytes));
+            case long[] numbers -> Arrays.toString(numbers);
             case Bytes bytes -> describe(new String(bytes.toArray(), StandardCharsets.ISO_8859_1));
             case String text -> "'" + text.replaceAll("[^ -~]", ".") + "'";
             case NoBody _ -> "no body";

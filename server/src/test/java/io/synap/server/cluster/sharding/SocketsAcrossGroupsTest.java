@@ -278,7 +278,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void keyWatchContinuesAfterMigrationAndWarnsThatChangesMayHaveBeenMissed() throws Exception {
+    void keyWatchContinuesAfterMigrationWithoutMissingChanges() throws Exception {
         String cursor;
         try (JsonWebSocketClient socket = socket("/ws")) {
             cursor = text(socket.ask("kv.watch", "{'keys':['{j}key']}"), "/payload/cursor");
@@ -289,19 +289,15 @@ class SocketsAcrossGroupsTest {
             for (int to : new int[] {2, 1}) {
                 groups.move("{j}", to);
 
-                assertThat(watch.next()).isInstanceOf(KeyEvent.Missed.class);
                 join(client.kv().set("{j}key", "in " + to));
                 assertThat(((KeyEvent.Written<String>) watch.next()).value()).isEqualTo("in " + to);
             }
         }
-        groups.move("{elsewhere}", 2);
         try (JsonWebSocketClient socket = socket("/ws")) {
             assertThat(text(
                             socket.ask("kv.watch", "{'keys':['{j}key'],'cursor':'" + cursor + "'}"),
                             "/payload/recovered"))
-                    .isEqualTo("false");
-            assertThat(text(socket.ask("kv.watch", "{'keys':['user:*']}"), "/code"))
-                    .isEqualTo("CROSS_SLOT");
+                    .isEqualTo("true");
         }
     }
 

@@ -59,7 +59,7 @@ final class ChangeFeedClientSubscriptionTest {
     }
 
     private KeyWatchSubscriptionSource keyWatch() {
-        return new KeyWatchSubscriptionSource(node.feed, node.newAccess(), json);
+        return new KeyWatchSubscriptionSource(new ClusterFeedPoller(node.feed, loop), node.newAccess(), json);
     }
 
     /** A client's connection, with as much capacity as the test gives. Its lists may be read from any thread. */
@@ -130,7 +130,8 @@ final class ChangeFeedClientSubscriptionTest {
         FakeOutlet all = new FakeOutlet();
         assertThat(subscribe(keyWatch(), "{'keys':['user:*']}", outlet)).contains("'recovered':true");
         subscribe(keyWatch(), "{'keys':['user:*'],'published':true}", published);
-        subscribe(new ChangeSubscriptionSource(node.feed, json), "{'families':['kv']}", all);
+        subscribe(
+                new ChangeSubscriptionSource(new ClusterFeedPoller(node.feed, loop), json), "{'families':['kv']}", all);
         node.set("user:1", "Ann");
         node.set("other", "x");
         node.set("user:2", "Bo");
@@ -152,7 +153,7 @@ final class ChangeFeedClientSubscriptionTest {
     void backpressureDelaysChangesWithoutLoss() {
         FakeOutlet outlet = new FakeOutlet();
         outlet.room.set(3);
-        subscribe(new ChangeSubscriptionSource(node.feed, json), "{}", outlet);
+        subscribe(new ChangeSubscriptionSource(new ClusterFeedPoller(node.feed, loop), json), "{}", outlet);
         for (int i = 0; i < 1_000; i++) {
             node.set("{a}" + i, "v".repeat(100));
         }
@@ -209,7 +210,10 @@ final class ChangeFeedClientSubscriptionTest {
         }
         node.snapshotTwice();
         FakeOutlet outlet = new FakeOutlet();
-        assertThat(subscribe(new ChangeSubscriptionSource(node.feed, json), "{'cursor':'" + cursor + "'}", outlet))
+        assertThat(subscribe(
+                        new ChangeSubscriptionSource(new ClusterFeedPoller(node.feed, loop), json),
+                        "{'cursor':'" + cursor + "'}",
+                        outlet))
                 .contains("'recovered':false");
         node.set("last", "v");
         Eventually.until(() -> List.copyOf(outlet.sent).stream().anyMatch(frame -> frame.contains("'last'")));
@@ -218,7 +222,7 @@ final class ChangeFeedClientSubscriptionTest {
     @Test
     void closingTheFeedEndsTheSubscription() {
         FakeOutlet outlet = new FakeOutlet();
-        subscribe(new ChangeSubscriptionSource(node.feed, json), "{}", outlet);
+        subscribe(new ChangeSubscriptionSource(new ClusterFeedPoller(node.feed, loop), json), "{}", outlet);
         Eventually.until(() -> node.feed.subscriberCount() == 1);
         node.feed.close();
         Eventually.until(() -> outlet.end != null);

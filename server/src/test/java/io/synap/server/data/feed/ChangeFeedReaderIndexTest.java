@@ -16,7 +16,7 @@ final class ChangeFeedReaderIndexTest {
     private static final ChangeFeedPosition START =
             new ChangeFeedPosition(new ReplicationHistoryId(1, 2), ShardSequenceVector.ZERO);
 
-    private final ChangeFeedReaderIndex live = new ChangeFeedReaderIndex();
+    private final ChangeFeedReaderIndex<ChangeFeedReader> live = new ChangeFeedReaderIndex<>();
     private final NativeByteString name = new NativeByteString();
 
     @Test

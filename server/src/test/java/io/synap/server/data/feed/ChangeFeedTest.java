@@ -106,6 +106,8 @@ final class ChangeFeedTest {
             case ChangeFeedEntry.Detail.Superseded ignored -> " superseded";
             case ChangeFeedEntry.Detail.RenamedTo renamed -> "->" + renamed.target();
             case ChangeFeedEntry.Detail.RenamedFrom renamed -> "<-" + renamed.source() + shown(renamed.value());
+            case ChangeFeedEntry.Detail.Migrated ignored -> " migrated";
+            case ChangeFeedEntry.Detail.InShards in -> " in " + in.shards();
             case ChangeFeedEntry.Detail.Count count -> " x" + count.items();
             case ChangeFeedEntry.Detail.InGroup in -> " @" + in.group();
         };

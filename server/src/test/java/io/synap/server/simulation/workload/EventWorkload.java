@@ -178,6 +178,9 @@ final class EventWorkload implements Workload {
     private final class Subscriber implements Subscription.Listener {
         final String id = "subscriber" + context.nextId();
         final int eventsPerConnection = context.pick(List.of(5, 30, 1000));
+        /** A wildcard makes the watch read the logs of all shard groups. */
+        final String pattern = !isRoom && context.oneIn(2) ? "*" + name : name;
+
         String cursor = "";
         long position = EventLedger.NONE;
 
@@ -197,10 +200,10 @@ final class EventWorkload implements Workload {
             }
             Subscription subscription = new Subscription(context, id, this);
             if (context.oneIn(3)) {
-                String path = isRoom ? "/streams/" + name + "/events/live?" : "/kv/live?keys=" + name + "&";
+                String path = isRoom ? "/streams/" + name + "/events/live?" : "/kv/live?keys=" + pattern + "&";
                 subscription.runOverSse(path + (cursor.isEmpty() ? "" : "cursor=" + cursor));
             } else {
-                String fields = (isRoom ? roomField : "'keys':['" + name + "']")
+                String fields = (isRoom ? roomField : "'keys':['" + pattern + "']")
                         + (cursor.isEmpty() ? "" : ",'cursor':'" + cursor + "'");
                 subscription.runOverWebSocket(isRoom ? "stream.subscribe" : "kv.watch", fields);
             }
@@ -221,7 +224,7 @@ final class EventWorkload implements Workload {
             cursor = confirmation.path("cursor").asText();
         }
 
-        /** A snapshot or a migration can end the history of a watch, but the room keeps all its events. */
+        /** A snapshot can end the history of a watch, but the room keeps all its events. */
         private void onReportedGap(JsonNode message) {
             if (isRoom) {
                 throw ledger.violation(position, id + " cannot continue after " + cursor + ": " + message);
