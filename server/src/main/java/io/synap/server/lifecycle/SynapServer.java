@@ -300,21 +300,7 @@ public final class SynapServer {
         // Replication starts after the client ports are open, because it announces them to replicas.
         replicationService.start();
         if (group != null) {
-            var libraries = respServices.scripts().libraries();
-            remoteCommands = new RemoteCommandServer(handlerDependencies);
-            var shardGroupWiring = new ShardGroupWiring(
-                    config,
-                    remoteCommands,
-                    extensions.host(),
-                    authenticator,
-                    pubSub,
-                    changeFeed,
-                    auditLog,
-                    rooms.completions(),
-                    settings,
-                    libraries,
-                    grid());
-            joinCluster(group, replicationService, shardGroupWiring);
+            joinCluster(group, replicationService, authenticator, auditLog, settings, respServices);
         }
         tls.watch();
     }
@@ -357,8 +343,27 @@ public final class SynapServer {
     }
 
     private void joinCluster(
-            RaftGroupClient group, ReplicationService replicationService, ShardGroupWiring shardGroupWiring)
+            RaftGroupClient group,
+            ReplicationService replicationService,
+            AccountAuthenticator authenticator,
+            RoomAuditLog auditLog,
+            ReplicatedSettingsStore settings,
+            RespCommandServices respServices)
             throws IOException {
+        var libraries = respServices.scripts().libraries();
+        remoteCommands = new RemoteCommandServer(Objects.requireNonNull(handlerDependencies));
+        var shardGroupWiring = new ShardGroupWiring(
+                config,
+                remoteCommands,
+                extensions.host(),
+                authenticator,
+                pubSub,
+                changeFeed,
+                auditLog,
+                rooms.completions(),
+                settings,
+                libraries,
+                grid());
         clusterComponents = platform.joinStrategy()
                 .join(
                         config,
