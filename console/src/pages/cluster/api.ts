@@ -6,6 +6,7 @@ export interface Member {
   behind?: number;
   connections?: number;
   http_port?: number;
+  advertised_http?: string;
   version?: string;
   other_limits?: string[];
 }
@@ -58,7 +59,8 @@ export function leaderOf({ members }: Pick<Status, 'members'>): string | undefin
 }
 
 /** Where a member serves HTTP; undefined while it is down. */
-export function urlOf({ address, http_port }: Member): string | undefined {
+export function urlOf({ address, http_port, advertised_http }: Member): string | undefined {
+  if (http_port && advertised_http) return `${location.protocol}//${advertised_http}`;
   return http_port ? `${location.protocol}//${address.slice(0, address.lastIndexOf(':'))}:${http_port}` : undefined;
 }
 

@@ -152,6 +152,7 @@ final class LegacyRpcCodec {
         }
         return new MemberStatus(
                 new ClientPorts(Integer.parseInt(words[0]), Integer.parseInt(words[1])),
+                AdvertisedAddress.UNSET,
                 words[2],
                 Integer.parseInt(words[3]),
                 words.length > 9 && Boolean.parseBoolean(words[9]),

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A member's response to the status RPC. Immutable.
  *
+ * @param advertised the configured parts of its address for clients
  * @param token authenticates requests that are forwarded to the member; contains no spaces
  * @param replicationPort the port on which it serves full syncs; 0 if it does not
  * @param requiresToken whether a full sync needs the token as its replication secret
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MemberStatus(
         ClientPorts clients,
+        AdvertisedAddress advertised,
         String token,
         int replicationPort,
         boolean requiresToken,

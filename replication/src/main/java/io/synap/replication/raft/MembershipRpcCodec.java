@@ -93,6 +93,9 @@ final class MembershipRpcCodec {
         MemberStatusProto.Builder proto = MemberStatusProto.newBuilder()
                 .setHttpPort(status.clients().http())
                 .setRespPort(status.clients().resp())
+                .setAdvertisedHost(status.advertised().host())
+                .setAdvertisedHttpPort(status.advertised().ports().http())
+                .setAdvertisedRespPort(status.advertised().ports().resp())
                 .setToken(status.token())
                 .setReplicationPort(status.replicationPort())
                 .setRequiresToken(status.requiresToken())
@@ -149,6 +152,9 @@ final class MembershipRpcCodec {
         ClusterTimeProto time = status.getTime();
         return new MemberStatus(
                 new ClientPorts(status.getHttpPort(), status.getRespPort()),
+                new AdvertisedAddress(
+                        status.getAdvertisedHost(),
+                        new ClientPorts(status.getAdvertisedHttpPort(), status.getAdvertisedRespPort())),
                 status.getToken(),
                 status.getReplicationPort(),
                 status.getRequiresToken(),

@@ -24,6 +24,7 @@ final class MemberStatusTest {
     void statusSurvivesSerializationRoundTrip(boolean hasPlace) {
         MemberStatus memberStatus = new MemberStatus(
                 new ClientPorts(1, 2),
+                AdvertisedAddress.UNSET,
                 "pass",
                 3,
                 !hasPlace,

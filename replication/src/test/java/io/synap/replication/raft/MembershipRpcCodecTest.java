@@ -169,6 +169,7 @@ final class MembershipRpcCodecTest {
     private static MemberResponse status(boolean requiresToken, @Nullable AppliedIndex applied) {
         MemberStatus status = new MemberStatus(
                 new ClientPorts(1, 2),
+                AdvertisedAddress.UNSET,
                 "secret",
                 3,
                 requiresToken,

@@ -222,6 +222,7 @@ final class SimulatedMember {
     static MemberStatus memberStatus(@Nullable AppliedIndex appliedIndex, ReplicatedLog log) {
         return new MemberStatus(
                 new ClientPorts(0, 0),
+                AdvertisedAddress.UNSET,
                 "",
                 0,
                 false,

@@ -1,6 +1,9 @@
 package io.synap.server.config;
 
+import io.synap.replication.raft.AdvertisedAddress;
+import io.synap.replication.replica.ClientPorts;
 import java.util.List;
+import java.util.Optional;
 
 /** The section {@code cluster}: Raft consensus on every write. */
 @ConfigSection("High availability: Raft consensus on every write, with automatic failover.")
@@ -59,6 +62,34 @@ public record ClusterConfig(
         @Setting(
                 value = "false",
                 about = "Rebalance the shards when a shard group joins. The setting of group 1's leader applies.")
-        boolean autoRebalance) {
+        boolean autoRebalance,
+
+        @Setting(
+                value = "auto",
+                pattern = "(?!0\\.0\\.0\\.0$|::$)([\\w.-]{1,253}|(\\p{XDigit}{0,4}:){2,7}[\\p{XDigit}.]{0,15})",
+                form = "a name or an IP address that clients can reach, without a port or brackets",
+                about = "Host that clients are given for this member; auto is the host of its Raft address.")
+        Optional<String> advertisedHost,
+
+        @Setting(
+                value = "0",
+                range = "0..65535",
+                about = "HTTP port that clients are given for this member; 0: http.port.")
+        int advertisedHttpPort,
+
+        @Setting(
+                value = "0",
+                range = "0..65535",
+                about = "RESP port that clients are given for this member; 0: resp.port.")
+        int advertisedRespPort) {
     static final String NAME = "[a-z0-9][a-z0-9-]{0,62}";
+
+    /** Returns the configured parts of this member's address for clients. */
+    public AdvertisedAddress advertisedAddress() {
+        return new AdvertisedAddress(
+                advertisedHost
+                        .map(name -> name.contains(":") ? "[" + name + "]" : name)
+                        .orElse(""),
+                new ClientPorts(advertisedHttpPort, advertisedRespPort));
+    }
 }

@@ -16,7 +16,7 @@ import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.data.pubsub.PubSubService;
-import io.synap.server.data.pubsub.SwitchMasterPublisher;
+import io.synap.server.data.pubsub.SentinelEventPublisher;
 import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.ScriptLimits;
 import io.synap.server.data.script.SharedScriptState;
@@ -104,7 +104,7 @@ final class RespWiring implements RespAdminOperations {
 
     /**
      * Creates the dependencies of the RESP command handlers. In a cluster, this also starts publishing Sentinel's
-     * {@code +switch-master} on leader changes.
+     * events.
      */
     RespCommandServices commandServices(SynapConfig config, DataNode node, PubSubService pubSub) {
         ScriptsConfig limits = config.scripts();
@@ -114,7 +114,7 @@ final class RespWiring implements RespAdminOperations {
         scripts.allowUndeclaredKeys(limits.undeclaredKeys());
         LeaderTracker leadership = node.leaderTracker();
         if (leadership != null) {
-            SwitchMasterPublisher.start(leadership, pubSub, sentinelName);
+            SentinelEventPublisher.start(leadership, pubSub, sentinelName);
         }
         return new RespCommandServices(streamLimits(config), queueLimits(config), pubSub, scripts, this);
     }

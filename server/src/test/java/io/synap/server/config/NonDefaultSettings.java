@@ -152,6 +152,9 @@ final class NonDefaultSettings {
         others.put("cluster.replace_after_seconds", "0");
         others.put("cluster.reads", "member");
         others.put("cluster.auto_rebalance", "true");
+        others.put("cluster.advertised_host", "db1.example.com");
+        others.put("cluster.advertised_http_port", "30500");
+        others.put("cluster.advertised_resp_port", "30380");
         putGrid(others);
         others.put("presence.grace_millis", "0");
         others.put("presence.members_max", "20");

@@ -2,11 +2,13 @@ package io.synap.server.cluster.membership;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.SpareNodeStatus;
+import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.rebalance.Rebalance;
@@ -70,17 +72,19 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Returns the HTTP addresses of this shard group's members. A member that is down is assumed to use the same port
-     * as this member.
+     * Returns the advertised HTTP addresses of this shard group's members. A member that is down is assumed to use its Raft
+     * host and the same port as this member.
      */
     public List<String> httpAddresses() {
-        Map<String, Integer> ports = new HashMap<>();
+        Map<String, AdvertisedAddress> known = new HashMap<>();
         Objects.requireNonNull(clientFactory.node().leaderTracker())
                 .servers()
-                .forEach(server -> ports.put(server.name(), server.ports().http()));
+                .forEach(server -> known.put(server.name(), server.advertised()));
+        ClientPorts ownPorts = known.getOrDefault(self, AdvertisedAddress.UNSET).ports();
         // The empty name excludes no member.
         return raftClient.otherMembers("").stream()
-                .map(member -> member.host() + ":" + ports.getOrDefault(member.name(), ports.getOrDefault(self, 0)))
+                .map(member -> known.getOrDefault(member.name(), new AdvertisedAddress(member.host(), ownPorts))
+                        .http())
                 .distinct()
                 .toList();
     }

@@ -175,7 +175,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         // Look this member up before Raft's member list replaces the configured one.
         ClusterMember ownMember = dependencies.raftClient().member(self);
         leaderTracker.add(new LeaderTracker.Server(
-                self, ownMember.host(), dependencies.clientPorts().get(), leaderTracker.token()));
+                        self, ownMember.host(), dependencies.clientPorts().get(), leaderTracker.token())
+                .withAdvertised(dependencies.config().advertisedAddress()));
         if (!AppliedIndex.isMember(storage().files(), storage().directory())) {
             statusPoller.markBootstrapping();
         }
@@ -336,6 +337,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private MemberStatus memberStatus(@Nullable AppliedIndex appliedIndex) {
         return new MemberStatus(
                 dependencies.clientPorts().get(),
+                dependencies.config().advertisedAddress(),
                 leaderTracker.token(),
                 dependencies.replication().port(),
                 dependencies.replication().requiresToken(),
@@ -483,11 +485,13 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         for (int attempt = 1; !closed && leaderTracker.isLeader(name); attempt++) {
             try {
                 MemberStatus response = statusPoller.fetchLeaderStatusAndSyncClock(name);
-                ClientPorts ports = response.clients();
-                String host = dependencies.raftClient().member(name).host();
-                leaderTracker.add(new LeaderTracker.Server(name, host, ports, response.token()));
+                LeaderTracker.Server leader =
+                        LeaderTracker.Server.of(dependencies.raftClient().member(name), response);
+                leaderTracker.add(leader);
                 node.setPrimaryAddress(
-                        ports.resp() > 0 ? host + ":" + ports.resp() : "http://" + host + ":" + ports.http());
+                        leader.ports().resp() > 0
+                                ? leader.advertised().resp()
+                                : "http://" + leader.advertised().http());
                 return;
             } catch (IOException | IllegalArgumentException e) {
                 // The member list can lack the leader while this member replays older configuration entries.

@@ -100,7 +100,7 @@ public final class MemberFullSync implements AutoCloseable {
         this.scheduler = node.scheduler();
         this.persistence = persistence;
         this.promotion = newPromotionPolicy(config, storage());
-        this.leaderTracker = new SpareLeaderTracker(raftClient, node, capabilities, ports);
+        this.leaderTracker = new SpareLeaderTracker(raftClient, node, capabilities, ports, config.advertisedAddress());
         this.replication = replication;
         this.restart = restart;
     }

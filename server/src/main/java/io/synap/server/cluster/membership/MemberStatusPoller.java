@@ -135,9 +135,7 @@ final class MemberStatusPoller implements AutoCloseable {
                 MemberStatus response = capabilitiesCache.fetchStatus(member.name());
                 fullMember = response.isBelowDiskReserve() ? member.name() : fullMember;
                 membersWithSpace += response.isBelowDiskReserve() ? 0 : 1;
-                liveMembers.put(
-                        member.name(),
-                        new LeaderTracker.Server(member.name(), member.host(), response.clients(), response.token()));
+                liveMembers.put(member.name(), LeaderTracker.Server.of(member, response));
             } catch (IOException | IllegalArgumentException e) {
                 LOG.debug("{} does not answer", member.name(), e);
             }

@@ -1,6 +1,7 @@
 package io.synap.server.cluster.membership;
 
 import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
@@ -79,7 +80,11 @@ final class SpareLeaderTracker implements Closeable {
      * @param raftClient a client for the members that the configuration lists
      */
     SpareLeaderTracker(
-            RaftGroupClient raftClient, DataNode node, Supplier<MemberCapabilities> capabilities, ClientPorts ports) {
+            RaftGroupClient raftClient,
+            DataNode node,
+            Supplier<MemberCapabilities> capabilities,
+            ClientPorts ports,
+            AdvertisedAddress advertised) {
         this.raftClient = raftClient;
         this.scheduler = node.scheduler();
         this.nameConflictDeadline = scheduler.deadline(NAME_CONFLICT_TIMEOUT);
@@ -89,7 +94,8 @@ final class SpareLeaderTracker implements Closeable {
         this.self = raftClient.member(leaderTracker.self());
         this.poller = new MemberStatusPoller(
                 raftClient, node, new MemberCapabilitiesCache(raftClient, leaderTracker.self(), capabilities));
-        leaderTracker.add(new LeaderTracker.Server(self.name(), self.host(), ports, leaderTracker.token()));
+        leaderTracker.add(new LeaderTracker.Server(self.name(), self.host(), ports, leaderTracker.token())
+                .withAdvertised(advertised));
     }
 
     void start() {
@@ -172,8 +178,7 @@ final class SpareLeaderTracker implements Closeable {
         if (!isSameLeader) {
             leaderTracker.setLeader(leader.name());
         }
-        leaderTracker.add(
-                new LeaderTracker.Server(leader.name(), leader.host(), memberStatus.clients(), memberStatus.token()));
+        leaderTracker.add(LeaderTracker.Server.of(leader, memberStatus));
         if (!isSameLeader) {
             var _ = poller.fetchLeaderStatusAndSyncClock(leader.name());
         }

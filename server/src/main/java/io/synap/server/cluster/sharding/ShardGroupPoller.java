@@ -4,6 +4,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.time.NodeClock;
@@ -117,7 +118,9 @@ final class ShardGroupPoller {
         groupTopology.setLeader(
                 peerGroup,
                 status.topology().others().contains(groupTopology.ownGroup())
-                        ? status.leader().withGroup(peerGroup)
+                        ? status.leader()
+                                .withGroup(peerGroup)
+                                .withAdvertised(status.leaderAdvertised().orElse(AdvertisedAddress.UNSET))
                         : null);
         boolean isTimeSynced = syncTime(status.time(), roundTripMillis);
         if (node.role() == ReplicationRole.PRIMARY) {

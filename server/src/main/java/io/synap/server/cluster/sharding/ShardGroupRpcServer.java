@@ -375,7 +375,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 node.engine().usedBytes(),
                 topology,
                 node.featureLevel().get(),
-                revision);
+                revision,
+                leader.advertisedIfDifferent());
     }
 
     /** Handles a request of a {@link ShardLeaderClient}. It does not block. */

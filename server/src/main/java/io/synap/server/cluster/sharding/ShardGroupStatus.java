@@ -1,6 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param featureLevel the level that all members support; optional on the wire, because earlier versions neither send
  *     nor read it
  * @param revision see {@link ShardGroupAnnouncer}; also optional on the wire
+ * @param leaderAdvertised the leader's address for clients, if it differs; the encoding of {@code leader} omits it
  */
 public record ShardGroupStatus(
         Server leader,
@@ -28,7 +30,8 @@ public record ShardGroupStatus(
         long usedBytes,
         ClusterTopology topology,
         int featureLevel,
-        long revision) {
+        long revision,
+        Optional<AdvertisedAddress> leaderAdvertised) {
 
     static ShardGroupStatus fetch(ShardLeaderClient client) throws IOException {
         return client.call(TopologyRpcs.STATUS, Optional.empty());

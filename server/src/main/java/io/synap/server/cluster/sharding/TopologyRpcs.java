@@ -9,6 +9,7 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.HashSlots;
 import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.cluster.sharding.ShardGroupNameClient.Placement;
@@ -54,6 +55,9 @@ final class TopologyRpcs {
                 out.writeUTF(leader.token());
             },
             in -> new Server(in.readUTF(), in.readUTF(), new ClientPorts(in.readInt(), in.readInt()), in.readUTF()));
+    private static final RpcCodec<AdvertisedAddress> ADVERTISED =
+            fields(AdvertisedAddress.class, SHORT_STRING, fields(ClientPorts.class, INT32, INT32));
+
     private static final RpcCodec<ClusterTime> TIME = RpcCodec.of(
             (out, time) -> {
                 out.writeLong(time.stateMillis());
@@ -95,7 +99,8 @@ final class TopologyRpcs {
                             INT64,
                             TOPOLOGY,
                             INT32.orElse(ShardGroupTopology.UNREPORTED_LEVEL),
-                            INT64.orElse(ShardGroupHints.NO_REVISION)))
+                            INT64.orElse(ShardGroupHints.NO_REVISION),
+                            ADVERTISED.optional()))
             .withAdmission(Admission.ALSO_UNLISTED_GROUPS)
             .withoutErrorCode();
 

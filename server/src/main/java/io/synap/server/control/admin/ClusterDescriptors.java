@@ -69,6 +69,7 @@ public final class ClusterDescriptors {
             optional(
                     integer("behind", "The member's lag in Raft log entries."),
                     HTTP_PORT,
+                    string("advertised_http", "HOST:PORT for HTTP clients, if the member has an advertised address."),
                     integer("connections", "Its open client connections, including those that other members forward."),
                     string("version", "The member's server version."),
                     integer("understands", "The highest feature level that the member supports."),

@@ -13,6 +13,7 @@ import io.synap.server.cluster.sharding.ShardGroupAdmin;
 import io.synap.server.cluster.sharding.ShardGroupStatus;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.ArrayList;
 import java.util.List;
@@ -223,6 +224,9 @@ final class ClusterHandlers {
             MemberStatus response = overview.responses().get(progress.member().name());
             if (response != null) {
                 out.name("http_port").number(response.clients().http());
+                LeaderTracker.Server.of(progress.member(), response)
+                        .advertisedIfDifferent()
+                        .ifPresent(address -> out.name("advertised_http").text(address.http()));
                 response.connections()
                         .ifPresent(count -> out.name("connections").number(count));
             }

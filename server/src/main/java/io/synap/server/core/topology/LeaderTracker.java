@@ -1,5 +1,8 @@
 package io.synap.server.core.topology;
 
+import io.synap.replication.raft.AdvertisedAddress;
+import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.replica.ClientPorts;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -7,6 +10,7 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -22,19 +26,40 @@ public final class LeaderTracker {
      * @param host the host at which the other members reach this member
      * @param token the secret with which other members authenticate their requests to this member
      * @param group the number of its shard group, or {@link ShardGroupTopology#OWN}
+     * @param advertised the address for clients; its unset parts are taken from {@code host} and {@code ports}
      */
-    public record Server(String name, String host, ClientPorts ports, String token, int group) {
+    public record Server(
+            String name, String host, ClientPorts ports, String token, int group, AdvertisedAddress advertised) {
+
+        public Server {
+            advertised = advertised.withDefaults(host, ports);
+        }
 
         /** A member of this node's group. */
         public Server(String name, String host, ClientPorts ports, String token) {
-            this(name, host, ports, token, ShardGroupTopology.OWN);
+            this(name, host, ports, token, ShardGroupTopology.OWN, AdvertisedAddress.UNSET);
+        }
+
+        /** Returns the member of this node's group that has reported a status. */
+        public static Server of(ClusterMember member, MemberStatus status) {
+            return new Server(member.name(), member.host(), status.clients(), status.token())
+                    .withAdvertised(status.advertised());
+        }
+
+        public Server withAdvertised(AdvertisedAddress address) {
+            return new Server(name, host, ports, token, group, address);
+        }
+
+        /** Returns the address for clients if it differs from the address for members. */
+        public Optional<AdvertisedAddress> advertisedIfDifferent() {
+            return advertised.equals(new AdvertisedAddress(host, ports)) ? Optional.empty() : Optional.of(advertised);
         }
 
         /**
          * Returns a copy with an explicit group number, which is how the nodes of other groups refer to this member.
          */
         public Server withGroup(int groupNumber) {
-            return new Server(name, host, ports, token, groupNumber);
+            return new Server(name, host, ports, token, groupNumber, advertised);
         }
     }
 
@@ -120,9 +145,18 @@ public final class LeaderTracker {
         return leaderUnreachable || name.equals(self) || hasResigned(name) ? null : servers.get(name);
     }
 
+    /** Returns the leader, which may be this node; null if this node has no contact with one that accepts requests. */
+    public @Nullable Server reachableLeader() {
+        return isLeader(self) ? leader() : otherLeader();
+    }
+
     /** Sets whether this node has lost contact with the leader and knows no successor yet. */
     public void setLeaderUnreachable(boolean unreachable) {
+        boolean hasRecovered = leaderUnreachable && !unreachable;
         leaderUnreachable = unreachable;
+        if (hasRecovered) {
+            changeListeners.forEach(Runnable::run);
+        }
     }
 
     /** Whether this node has lost contact with the leader and knows no successor yet. */
@@ -169,7 +203,7 @@ public final class LeaderTracker {
         changeListeners.forEach(Runnable::run);
     }
 
-    /** Adds a listener for changes of the leader or of its address. The listener must not block. */
+    /** Adds a listener for changes of the leader, of its address or of the reachable members. It must not block. */
     public void onChange(Runnable listener) {
         changeListeners.add(listener);
     }
@@ -221,8 +255,11 @@ public final class LeaderTracker {
 
     /** Replaces the set of other members that respond to polls. */
     public void setReachableMembers(Map<String, Server> byName) {
-        reachableMembers.putAll(byName);
-        reachableMembers.keySet().retainAll(byName.keySet());
+        if (!reachableMembers.equals(byName)) {
+            reachableMembers.putAll(byName);
+            reachableMembers.keySet().retainAll(byName.keySet());
+            changeListeners.forEach(Runnable::run);
+        }
     }
 
     /** Returns this node, the leader and the other reachable members, sorted by name. */
@@ -234,5 +271,12 @@ public final class LeaderTracker {
             }
         });
         return List.copyOf(all.values());
+    }
+
+    /** Returns the {@link #servers} that have a RESP port, except the named one. */
+    public List<Server> respServersExcept(String name) {
+        return servers().stream()
+                .filter(member -> !member.name().equals(name) && member.ports().resp() > 0)
+                .toList();
     }
 }

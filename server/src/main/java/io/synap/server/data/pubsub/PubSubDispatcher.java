@@ -125,8 +125,8 @@ public final class PubSubDispatcher {
         this.counters = counters;
     }
 
-    boolean belongsTo(PubSubService other) {
-        return pubSub == other;
+    PubSubService service() {
+        return pubSub;
     }
 
     int index() {

@@ -78,7 +78,7 @@ public final class PubSubService {
     /**
      * Announces leader changes to Redis Sentinel clients. Set in a cluster before clients are served, otherwise null.
      */
-    volatile @Nullable SwitchMasterPublisher switchMaster;
+    volatile @Nullable SentinelEventPublisher sentinelEvents;
 
     /**
      * Creates the service.
@@ -117,7 +117,7 @@ public final class PubSubService {
     /** Returns the dispatcher of the current thread, or null if the thread is not an event loop. */
     private @Nullable PubSubDispatcher currentDispatcher() {
         PubSubDispatcher last = CURRENT_DISPATCHER.get();
-        if (last != null && last.belongsTo(this) && last.executor().inEventLoop()) {
+        if (last != null && last.service().equals(this) && last.executor().inEventLoop()) {
             return last;
         }
         for (PubSubDispatcher dispatcher : dispatchers) {
@@ -327,7 +327,7 @@ public final class PubSubService {
             byte[] channel, byte[] payload, boolean jsonString, Map<String, String> headers) {
         checkChannelLength(channel.length);
         checkPayloadLength(payload.length);
-        if (switchMaster != null && switchMaster.isAnnouncement(channel, payload)) {
+        if (sentinelEvents != null && sentinelEvents.isAnnouncement(channel, payload)) {
             throw new SynapException(
                     ErrorCode.NO_PERMISSION, "only the server announces its leader to Sentinel clients");
         }

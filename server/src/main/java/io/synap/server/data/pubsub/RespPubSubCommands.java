@@ -12,6 +12,7 @@ import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespConnection;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.RespPushBuffer;
+import io.synap.server.transport.resp.SentinelSubscriptionPolicy;
 import io.synap.server.transport.resp.SubcommandDispatcher;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
@@ -115,6 +116,33 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     private void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> patternParser) {
         RespPubSubSubscriber subscriber =
                 (RespPubSubSubscriber) call.connection().pushBuffer();
+        PubSubService service = authorizeAndSelectService(call, patternParser);
+        // Ensure that a permission change is detected for this subscription, even if it is later reverted.
+        call.connection().client().authState().noteSubscriptionOrWait();
+        int countBefore = subscriber.size();
+        try {
+            for (int i = 1; i < call.count(); i++) {
+                ChannelPattern pattern = parsePattern(call, i, patternParser);
+                subscriber.add(service, pattern);
+                writeConfirmation(call, subscriber, pattern);
+            }
+        } finally {
+            holdRepliesUntilLeaderAck(call, service, subscriber.size() > countBefore);
+        }
+    }
+
+    /** Authorizes a subscription request, and returns the service for applications or that for Sentinel events. */
+    private PubSubService authorizeAndSelectService(
+            RespCommandContext call, Function<byte[], ChannelPattern> patternParser) {
+        SentinelEventPublisher sentinelEvents = pubSub.sentinelEvents;
+        if (sentinelEvents != null
+                && SentinelSubscriptionPolicy.matches(call.connection().client(), call.arguments())) {
+            SentinelSubscriptionPolicy.requirePermission(call.accessFilter().permissions());
+            for (int i = 1; i < call.count(); i++) {
+                call.arguments().chargeHeapCopy(i);
+            }
+            return sentinelEvents.sentinelPubSub();
+        }
         for (int i = 1; i < call.count(); i++) {
             byte[] name = call.arguments().bytes(i);
             if (patternParser.apply(name).isExact()) {
@@ -123,26 +151,16 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
                 call.accessFilter().requirePattern(name);
             }
         }
-        // Ensure that a permission change is detected for this subscription, even if it is later reverted.
-        call.connection().client().authState().noteSubscriptionOrWait();
-        int countBefore = subscriber.size();
-        try {
-            for (int i = 1; i < call.count(); i++) {
-                ChannelPattern pattern = parsePattern(call, i, patternParser);
-                subscriber.add(pattern);
-                writeConfirmation(call, subscriber, pattern);
-            }
-        } finally {
-            holdRepliesUntilLeaderAck(call, subscriber.size() > countBefore);
-        }
+        return pubSub;
     }
 
     /**
      * On a follower, holds back the confirmations until the leader has registered the change. If the leader refuses it,
      * the connection is closed.
      */
-    private void holdRepliesUntilLeaderAck(RespCommandContext call, boolean hasAdded) {
-        CompletionStage<Void> registered = hasAdded ? pubSub.whenAcceptedByLeader() : pubSub.whenRegisteredWithLeader();
+    private static void holdRepliesUntilLeaderAck(RespCommandContext call, PubSubService service, boolean hasAdded) {
+        CompletionStage<Void> registered =
+                hasAdded ? service.whenAcceptedByLeader() : service.whenRegisteredWithLeader();
         if (registered != null) {
             call.connection().pushBuffer().holdOutputUntil(registered);
         }
@@ -162,7 +180,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             writeConfirmation(call, subscriber, pattern);
         }
         if (call.count() > 1) {
-            holdRepliesUntilLeaderAck(call, /* hasAdded= */ false);
+            holdRepliesUntilLeaderAck(call, pubSub, /* hasAdded= */ false);
             return;
         }
         List<ChannelPattern> patterns = subscriber.subscribedPatterns(kind);
@@ -170,7 +188,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             subscriber.remove(pattern);
             writeConfirmation(call, subscriber, pattern);
         }
-        holdRepliesUntilLeaderAck(call, /* hasAdded= */ false);
+        holdRepliesUntilLeaderAck(call, pubSub, /* hasAdded= */ false);
         // As in Redis, a client without subscriptions gets one confirmation with a null channel.
         if (patterns.isEmpty()) {
             call.reply().pushHeader(3);

@@ -4,7 +4,6 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.resp.RespConnection;
 import io.synap.server.transport.resp.RespPushBuffer;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +32,11 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
         };
     }
 
-    /** Subscribes, unless the subscription exists. */
-    void add(ChannelPattern pattern) {
+    /** Subscribes to the service for applications or to that for Sentinel events, unless the subscription exists. */
+    void add(PubSubService service, ChannelPattern pattern) {
         Map<ChannelPattern, PubSubSubscription> subscriptions = subscriptionsOf(pattern.kind());
         if (!subscriptions.containsKey(pattern)) {
-            PubSubSubscription subscription = pubSub.subscribe(this, pattern, null);
+            PubSubSubscription subscription = service.subscribe(this, pattern, null);
             // All subscribers share this instance of the pattern.
             subscriptions.put(subscription.pattern(), subscription);
             updateClientCounts();
@@ -48,7 +47,7 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
     void remove(ChannelPattern pattern) {
         PubSubSubscription removed = subscriptionsOf(pattern.kind()).remove(pattern);
         if (removed != null) {
-            pubSub.unsubscribe(removed);
+            unsubscribe(removed);
             updateClientCounts();
         }
     }
@@ -71,14 +70,14 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
     @Override
     public void clear() {
         for (Map<ChannelPattern, PubSubSubscription> subscriptions : List.of(channels, patterns, shardChannels)) {
-            unsubscribeAll(subscriptions.values());
+            subscriptions.values().forEach(RespPubSubSubscriber::unsubscribe);
             subscriptions.clear();
         }
         updateClientCounts();
     }
 
-    private void unsubscribeAll(Collection<PubSubSubscription> removed) {
-        removed.forEach(pubSub::unsubscribe);
+    private static void unsubscribe(PubSubSubscription subscription) {
+        subscription.subscriberState().dispatcher().service().unsubscribe(subscription);
     }
 
     private void updateClientCounts() {

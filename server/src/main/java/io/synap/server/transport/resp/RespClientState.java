@@ -46,6 +46,9 @@ public final class RespClientState implements AccessControl.Client {
      */
     private boolean isClusterAware;
 
+    /** Whether the client has sent a SENTINEL query with the master name; see {@link SentinelSubscriptionPolicy}. */
+    private boolean isSentinelClient;
+
     /** Whether the client accepts a follower's possibly stale data. */
     private boolean allowsStaleReads;
 
@@ -361,6 +364,14 @@ public final class RespClientState implements AccessControl.Client {
         runsOnMember = allowed;
     }
 
+    boolean isSentinelClient() {
+        return isSentinelClient;
+    }
+
+    public void markSentinelClient() {
+        isSentinelClient = true;
+    }
+
     public void markClusterAware() {
         isClusterAware = true;
     }
@@ -424,6 +435,7 @@ public final class RespClientState implements AccessControl.Client {
         replyMode = ReplyMode.ON;
         credentials = List.of();
         allowsStaleReads = false;
+        isSentinelClient = false;
     }
 
     public boolean isForwarded() {

@@ -256,6 +256,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 closeUpstream();
             }
         }
+        if (kind == Kind.SUBSCRIBE && SentinelSubscriptionPolicy.matches(client, request.arguments())) {
+            // A fence would wait for the next leader, so the subscription would miss the announcement of that leader.
+            return permitLocalExecution(Kind.UNFENCED, requestEnd, memberLinks);
+        }
         return switch (kind) {
             case NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Decision.DISPATCH;
             case UNFENCED, RESET -> permitLocalExecution(kind, requestEnd, memberLinks);

@@ -89,8 +89,8 @@ class MemberSessionClusterTest {
     }
 
     private static Server at(Server server, int httpPort, int respPort) {
-        return new Server(
-                server.name(), server.host(), new ClientPorts(httpPort, respPort), server.token(), server.group());
+        return new Server(server.name(), server.host(), new ClientPorts(httpPort, respPort), server.token())
+                .withGroup(server.group());
     }
 
     private JsonNode call(String command, String payload) {

@@ -124,8 +124,8 @@ final class ShardGroupRpcGoldenTest {
     /** Cuts the trailing fields off the first recorded exchange of an RPC. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        state          |  0 |   8 | featureLevel=8, revision=0)
-        state          |  0 |  12 | featureLevel=3, revision=0)
+        state          |  0 |   8 | featureLevel=8, revision=0, leaderAdvertised=absent)
+        state          |  0 |  12 | featureLevel=3, revision=0, leaderAdvertised=absent)
         shard sizes    |  0 | 520 | 0, 0], spareDiskBytes=0)
         begin shard    |  8 |   0 | heapBytes=0)
         begin shard    |  0 |   1 | hasLeft=false)

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Members of shard group 1 and the session table of group 2's leader, with a clock that the test advances. */
 class MemberSessionTest {
-    private static final Server LEADER = new Server("m1", "localhost", new ClientPorts(1, 2), "token", 2);
+    private static final Server LEADER = new Server("m1", "localhost", new ClientPorts(1, 2), "token").withGroup(2);
 
     private long nanos;
     private long incarnations;

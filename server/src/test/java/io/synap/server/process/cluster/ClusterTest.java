@@ -396,8 +396,8 @@ class ClusterTest {
             assertThat(pool.getCurrentHostMaster().getPort()).isEqualTo(before);
             RedisCommands<String, String> commands = lettuce.connect().sync();
             assertThat(commands.get("a")).isEqualTo("1");
-            Eventually.untilAskingRarely(() ->
-                    List.of("+switch-master", 1L).equals(members.call(other, "PUBSUB", "NUMSUB", "+switch-master")));
+            Eventually.untilAskingRarely(
+                    () -> String.valueOf(members.call(other, "CLIENT", "LIST")).contains(" sub=1 "));
             assertThat(members.call(other, "PUBLISH", "+switch-master", "mymaster a 1 127.0.0.1 2"))
                     .asString()
                     .contains("only the server");

@@ -212,7 +212,7 @@ final class RespClusterCommands {
                 for (Server member : groupView.members) {
                     reply.array(4);
                     reply.bulk(RedisClusterAddress.host(member));
-                    reply.integer(member.ports().resp());
+                    reply.integer(RedisClusterAddress.port(member));
                     reply.bulk(groupView.nodeId(member));
                     reply.map(0);
                 }
@@ -234,7 +234,7 @@ final class RespClusterCommands {
             for (Server member : groupView.members) {
                 reply.map(7);
                 reply.field("id", groupView.nodeId(member));
-                reply.field("port", member.ports().resp());
+                reply.field("port", RedisClusterAddress.port(member));
                 reply.field("ip", RedisClusterAddress.host(member));
                 reply.field("endpoint", RedisClusterAddress.host(member));
                 reply.field("role", groupView.isLeader(member) ? "master" : "replica");
@@ -251,7 +251,7 @@ final class RespClusterCommands {
                 boolean isLeader = groupView.isLeader(member);
                 StringJoiner line = new StringJoiner(" ", "", "\n");
                 line.add(groupView.nodeId(member));
-                line.add(RedisClusterAddress.of(member) + "@" + member.ports().resp());
+                line.add(RedisClusterAddress.of(member) + "@" + RedisClusterAddress.port(member));
                 line.add((groupView.nodeId(member).equals(ownNodeId()) ? "myself," : "")
                         + (isLeader ? "master" : "slave"));
                 line.add(isLeader ? "-" : groupView.nodeId(groupView.members.getFirst()));

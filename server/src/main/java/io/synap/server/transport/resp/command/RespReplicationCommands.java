@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -185,7 +186,7 @@ public final class RespReplicationCommands {
         ReplicationStatusReport state = replication.state();
         RespReplyEncoder reply = call.reply();
         PrimaryStatus primary = state.primary();
-        PeerAddress address = state.primaryAddress();
+        PeerAddress address = primaryAddress(state);
         if (primary != null && address != null) {
             reply.array(5);
             reply.bulk("slave");
@@ -206,6 +207,15 @@ public final class RespReplicationCommands {
             reply.bulk(Integer.toString(replica.clientPorts().resp()));
             reply.bulk(Long.toString(replica.operations()));
         }
+    }
+
+    /** A spare replicates from an address for members, so its clients are given the leader's advertised address. */
+    private @Nullable PeerAddress primaryAddress(ReplicationStatusReport state) {
+        LeaderTracker leaderTracker = node.leaderTracker();
+        LeaderTracker.Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
+        return leader == null || leader.ports().resp() == 0
+                ? state.primaryAddress()
+                : PeerAddress.parse(leader.advertised().resp());
     }
 
     private static String linkState(PrimaryStatus primary, ReplicationRole role) {
@@ -232,7 +242,7 @@ public final class RespReplicationCommands {
     void addInfoFields(Map<String, Object> lines) {
         ReplicationStatusReport state = replication.state();
         PrimaryStatus primary = state.primary();
-        PeerAddress address = state.primaryAddress();
+        PeerAddress address = primaryAddress(state);
         if (primary == null || address == null) {
             lines.put("role", "master");
         } else {

@@ -14,7 +14,6 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The queries of Redis Sentinel. Each member answers as a sentinel: the leader of its group is the master, and the other members are
@@ -48,49 +47,57 @@ final class RespSentinelCommands {
         return RespClusterCommands.requireCluster(node);
     }
 
-    /** Returns the leader, or null if this member has no contact with one. The client then asks the next sentinel. */
-    private @Nullable Server findLeader() {
-        LeaderTracker leaderTracker = leaderTracker();
-        return leaderTracker.isLeader(leaderTracker.self()) ? leaderTracker.leader() : leaderTracker.otherLeader();
-    }
-
+    /** Fails without a leader, so that the client asks the next sentinel. */
     private Server requireLeader() {
-        Server leader = findLeader();
+        Server leader = leaderTracker().reachableLeader();
         if (leader == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         return leader;
     }
 
+    /**
+     * Returns whether the query names this master, and if so marks the connection as that of a Sentinel client. SENTINEL
+     * MASTERS does not mark it, because StackExchange.Redis sends that on its data connections.
+     */
+    private boolean markClientIfMasterIsNamed(RespCommandContext call) {
+        boolean isNamed = call.text(2).equals(masterName);
+        if (isNamed) {
+            call.connection().client().markSentinelClient();
+        }
+        return isNamed;
+    }
+
     private void requireMasterName(RespCommandContext call) {
-        if (!call.text(2).equals(masterName)) {
+        if (!markClientIfMasterIsNamed(call)) {
             throw RespCommandContext.error("No such master with that name");
         }
     }
 
     private void address(RespCommandContext call) {
         Server leader = requireLeader();
-        if (!call.text(2).equals(masterName)) {
+        if (!markClientIfMasterIsNamed(call)) {
             call.reply().nullArray();
             return;
         }
         call.reply().array(2);
         call.reply().bulk(RedisClusterAddress.host(leader));
-        call.reply().bulk(Integer.toString(leader.ports().resp()));
+        call.reply().bulk(Integer.toString(RedisClusterAddress.port(leader)));
     }
 
+    /** Replies with an empty list without a leader, because redis-py asks no further sentinel after an error reply. */
     private void masters(RespCommandContext call) {
-        writeAll(call.reply(), List.of(describeLeader()));
+        Server leader = leaderTracker().reachableLeader();
+        writeAll(call.reply(), leader == null ? List.of() : List.of(describeLeader(leader)));
     }
 
     private void master(RespCommandContext call) {
         requireMasterName(call);
-        write(call.reply(), describeLeader());
+        write(call.reply(), describeLeader(requireLeader()));
     }
 
-    private Map<String, Object> describeLeader() {
-        Server leader = requireLeader();
-        int followerCount = membersExcept(leader.name()).size();
+    private Map<String, Object> describeLeader(Server leader) {
+        int followerCount = leaderTracker().respServersExcept(leader.name()).size();
         Map<String, Object> fields = describe(leader, masterName, "master");
         fields.put("role-reported", "master");
         fields.put("num-slaves", followerCount);
@@ -103,7 +110,7 @@ final class RespSentinelCommands {
         Server leader = requireLeader();
         writeAll(
                 call.reply(),
-                membersExcept(leader.name()).stream()
+                leaderTracker().respServersExcept(leader.name()).stream()
                         .map(member -> describeFollower(member, leader))
                         .toList());
     }
@@ -113,7 +120,7 @@ final class RespSentinelCommands {
         fields.put("role-reported", "slave");
         fields.put("master-link-status", "ok");
         fields.put("master-host", RedisClusterAddress.host(leader));
-        fields.put("master-port", leader.ports().resp());
+        fields.put("master-port", RedisClusterAddress.port(leader));
         return fields;
     }
 
@@ -121,7 +128,7 @@ final class RespSentinelCommands {
         requireMasterName(call);
         writeAll(
                 call.reply(),
-                membersExcept(leaderTracker().self()).stream()
+                leaderTracker().respServersExcept(leaderTracker().self()).stream()
                         .map(member -> describe(member, id(member), "sentinel"))
                         .toList());
     }
@@ -130,25 +137,18 @@ final class RespSentinelCommands {
     private void checkQuorum(RespCommandContext call) {
         requireMasterName(call);
         String usable = leaderTracker().servers().size() + " usable Sentinels. ";
-        if (findLeader() == null) {
+        if (leaderTracker().reachableLeader() == null) {
             call.reply().error("NOQUORUM " + usable + "This member has no leader");
         } else {
             call.reply().simple("OK " + usable + "Quorum and failover authorization can be reached");
         }
     }
 
-    /** Returns the reachable members that have a RESP port, except the named one. */
-    private List<Server> membersExcept(String name) {
-        return leaderTracker().servers().stream()
-                .filter(member -> !member.name().equals(name) && member.ports().resp() > 0)
-                .toList();
-    }
-
     private Map<String, Object> describe(Server member, String name, String flags) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", name);
         fields.put("ip", RedisClusterAddress.host(member));
-        fields.put("port", member.ports().resp());
+        fields.put("port", RedisClusterAddress.port(member));
         fields.put("runid", id(member));
         fields.put("flags", flags);
         return fields;
