@@ -322,6 +322,35 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has a shard that no group serves'
           runbook_url: docs/operations/alerts.md#synapshardstuck
+      # Many members report the next three. Each fires once, and keeps the labels that tell clusters apart.
+      - alert: SynapShardGroupUnreachable
+        expr: |
+          count without (instance, pod, service) (synap_cluster_group_answers == 0)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} members cannot reach the leader of shard group {{ $labels.group }}'
+          runbook_url: docs/operations/alerts.md#synapshardgroupunreachable
+      - alert: SynapRebalanceStalled
+        expr: |
+          min without (instance, pod) (synap_cluster_rebalance_running) == 1
+          unless max without (instance, pod, state) (changes(synap_cluster_rebalance_moves{state="done"}[5m])) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'a rebalance has moved no shard for half an hour'
+          runbook_url: docs/operations/alerts.md#synaprebalancestalled
+      - alert: SynapRebalanceFailed
+        expr: |
+          min without (instance, pod, state) (synap_cluster_rebalance_moves{state="failed"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the last rebalance could not move {{ $value }} shards'
+          runbook_url: docs/operations/alerts.md#synaprebalancefailed
       - alert: SynapMemberDown
         expr: |
           synap_cluster_member_answers == 0

@@ -725,6 +725,77 @@ tests:
             exp_annotations:
               summary: 'ill has a shard that no group serves'
               runbook_url: docs/operations/alerts.md#synapshardstuck
+  - name: SynapShardGroupUnreachable
+    interval: 1m
+    input_series:
+      - series: 'synap_cluster_group_answers{instance="a",pod="a",service="members",group="2"}'
+        values: '1 0x10'
+      - series: 'synap_cluster_group_answers{instance="b",pod="b",service="groups",group="2"}'
+        values: '1 0x10'
+      - series: 'synap_cluster_group_answers{instance="a",pod="a",service="members",group="3"}'
+        values: '1x4 0 1x5'
+    alert_rule_test:
+      - alertname: SynapShardGroupUnreachable
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels:
+              group: '2'
+              severity: critical
+            exp_annotations:
+              summary: '2 members cannot reach the leader of shard group 2'
+              runbook_url: docs/operations/alerts.md#synapshardgroupunreachable
+  # A member of 'ill' restarts. One of 'cut-off' has missed the end of the rebalance.
+  - name: SynapRebalanceStalled
+    interval: 1m
+    input_series:
+      - series: 'synap_cluster_rebalance_running{namespace="ill",instance="a"}'
+        values: '1x20 stale _x5 1x40'
+      - series: 'synap_cluster_rebalance_running{namespace="ill",instance="b"}'
+        values: '1x60'
+      - series: 'synap_cluster_rebalance_moves{namespace="ill",instance="b",state="done"}'
+        values: '0 1 2x60'
+      - series: 'synap_cluster_rebalance_running{namespace="slow",instance="c"}'
+        values: '1x60'
+      - series: 'synap_cluster_rebalance_moves{namespace="slow",instance="c",state="done"}'
+        values: '0x25 1x25'
+      - series: 'synap_cluster_rebalance_running{namespace="cut-off",instance="d"}'
+        values: '1x60'
+      - series: 'synap_cluster_rebalance_running{namespace="cut-off",instance="e"}'
+        values: '1 0x60'
+    alert_rule_test:
+      - alertname: SynapRebalanceStalled
+        eval_time: 30m
+        exp_alerts: []
+      - alertname: SynapRebalanceStalled
+        eval_time: 45m
+        exp_alerts:
+          - exp_labels:
+              namespace: ill
+              severity: warning
+            exp_annotations:
+              summary: 'a rebalance has moved no shard for half an hour'
+              runbook_url: docs/operations/alerts.md#synaprebalancestalled
+  - name: SynapRebalanceFailed
+    interval: 1m
+    input_series:
+      - series: 'synap_cluster_rebalance_moves{instance="a",state="failed"}'
+        values: '0 2x10 0x10'
+      - series: 'synap_cluster_rebalance_moves{instance="b",state="failed"}'
+        values: '0 2x10 0x10'
+      - series: 'synap_cluster_rebalance_moves{instance="a",state="done"}'
+        values: '30x20'
+    alert_rule_test:
+      - alertname: SynapRebalanceFailed
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+            exp_annotations:
+              summary: 'the last rebalance could not move 2 shards'
+              runbook_url: docs/operations/alerts.md#synaprebalancefailed
+      - alertname: SynapRebalanceFailed
+        eval_time: 15m
+        exp_alerts: []
   - name: SynapMemberDown
     interval: 1m
     input_series:

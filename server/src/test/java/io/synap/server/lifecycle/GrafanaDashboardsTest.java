@@ -14,6 +14,7 @@ import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
 import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
@@ -82,7 +83,7 @@ class GrafanaDashboardsTest {
     private static TestServer server;
     private static TestHttpClient client;
     private static TestServer replica;
-    private static TestServer member;
+    private static TwoGroupCluster groups;
 
     @BeforeAll
     @Timeout(value = 120, unit = TimeUnit.SECONDS)
@@ -105,9 +106,7 @@ class GrafanaDashboardsTest {
         }
         int port = client.ask(server, "GET /api/v1/replication").path("port").asInt();
         replica = TestServer.restarting(folder.resolve("replica"), "replication.follow=127.0.0.1:" + port);
-        port = TestPorts.free();
-        member = TestServer.restarting(
-                folder.resolve("member"), "cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:" + port + "]");
+        groups = new TwoGroupCluster(folder).join();
         String address = server.httpAddress();
         HTTP.newWebSocketBuilder()
                 .buildAsync(URI.create("ws://" + address + "/ws"), new WebSocket.Listener() {})
@@ -134,7 +133,7 @@ class GrafanaDashboardsTest {
     @AfterAll
     static void stop() {
         HTTP.shutdownNow();
-        member.close();
+        groups.close();
         replica.close();
         client.close();
         server.close();
@@ -149,10 +148,7 @@ class GrafanaDashboardsTest {
     }
 
     private static Set<String> names() {
-        return Stream.of(
-                        scrape(),
-                        replica.ask("GET /metrics").asText(),
-                        member.ask("GET /metrics").asText())
+        return Stream.of(scrape(), replica.ask("GET /metrics").asText(), groups.metrics(1))
                 .flatMap(String::lines)
                 .filter(line -> !line.startsWith("#"))
                 .map(line -> line.split("[{ ]", 2)[0])
@@ -190,10 +186,7 @@ class GrafanaDashboardsTest {
 
     @Test
     void allMetricFamiliesAreScrapedWithoutFailures() {
-        assertThat(List.of(
-                        scrape(),
-                        replica.ask("GET /metrics").asText(),
-                        member.ask("GET /metrics").asText()))
+        assertThat(List.of(scrape(), replica.ask("GET /metrics").asText(), groups.metrics(1)))
                 .allSatisfy(page -> assertThat(page).contains("\nsynap_metrics_failures_total 0.0\n"));
     }
 
