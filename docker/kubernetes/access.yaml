@@ -1,3 +1,25 @@
+# Generated from docker/helm/templates/access.yaml by docker/kubernetes/generate.
+# The grid has no TLS or authentication, so only nodes may reach it. This needs a network plugin that enforces policies.
+# Egress stays open: DNS, the API server and webhook targets have other addresses in each installation.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: synap
+spec:
+  podSelector:
+    matchExpressions:
+      - {key: app, operator: In, values: [synap, synap-group]}
+  policyTypes: [Ingress]
+  ingress:
+    # Clients and replicas, which authenticate, from anywhere: HTTP, the Redis protocol, OTLP over gRPC, replication.
+    - ports: [{port: 15500}, {port: 6380}, {port: 4317}, {port: 15600}]
+    # Nodes in this namespace: Raft, the grid's membership and its event bus.
+    - from:
+        - podSelector:
+            matchExpressions:
+              - {key: app, operator: In, values: [synap, synap-group]}
+      ports: [{port: 15700}, {port: 15800}, {port: 15900}]
+---
 # Discovery lists the EndpointSlices of synap-members. RBAC cannot narrow a list by its label selector.
 apiVersion: v1
 kind: ServiceAccount
@@ -21,24 +43,3 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: synap-discovery}
 subjects:
   - {kind: ServiceAccount, name: synap}
----
-# The grid has no TLS or authentication, so only nodes may reach it. This needs a network plugin that enforces policies.
-# Egress stays open: DNS, the API server and webhook targets have other addresses in each installation.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: synap
-spec:
-  podSelector:
-    matchExpressions:
-      - {key: app, operator: In, values: [synap, synap-group]}
-  policyTypes: [Ingress]
-  ingress:
-    # Clients and replicas, which authenticate, from anywhere: HTTP, the Redis protocol, OTLP over gRPC, replication.
-    - ports: [{port: 15500}, {port: 6380}, {port: 4317}, {port: 15600}]
-    # Nodes in this namespace: Raft, the grid's membership and its event bus.
-    - from:
-        - podSelector:
-            matchExpressions:
-              - {key: app, operator: In, values: [synap, synap-group]}
-      ports: [{port: 15700}, {port: 15800}, {port: 15900}]

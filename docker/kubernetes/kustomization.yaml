@@ -1,4 +1,4 @@
-# A cluster of three members; see docs/operations/cluster.md.
+# A cluster of three members; see docs/operations/kubernetes.md.
 #
 #   cp docker/kubernetes/.env.example docker/kubernetes/.env     (and set both values in it)
 #   docker/certificate docker/kubernetes/tls '*.synap-members' '*.synap-groups'

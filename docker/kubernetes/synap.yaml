@@ -1,10 +1,11 @@
+# Generated from docker/helm/templates/services.yaml by docker/kubernetes/generate.
 # The addresses of the first group's members, by which they reach each other, and clients that know them all. Each node
 # finds the grid through this Service.
 apiVersion: v1
 kind: Service
 metadata:
   name: synap-members
-  labels: {app: synap}
+  labels: {app: synap, service: headless}
 spec:
   clusterIP: None
   # A member is ready only after it has found the leader.
@@ -22,7 +23,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: synap-groups
-  labels: {app: synap}
+  labels: {app: synap, service: headless}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,3 +1,4 @@
+# Generated from docker/helm/templates/groups.yaml by docker/kubernetes/generate.
 # Members are stopped one at a time, so that a majority always runs.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -24,7 +25,7 @@ spec:
     matchLabels: {app: synap}
   template:
     metadata:
-      labels: {app: synap, group: main}
+      labels: {app: synap, group: "main"}
     spec:
       serviceAccountName: synap
       affinity:
@@ -33,20 +34,26 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {app: synap}
-      enableServiceLinks: false
       # A stop waits until the log is on disk, and for a snapshot that is being written.
       terminationGracePeriodSeconds: 300
+      enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 15500
-        runAsGroup: 15500
         fsGroup: 15500
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 15500
+        runAsNonRoot: true
+        runAsUser: 15500
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: synap
-          image: synap
-          args: [server]
+          image: synap:latest
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          args:
+            - server
           env:
             # The variables that others refer to come first.
             - {name: POD_SUBDOMAIN, value: synap-members}
@@ -63,11 +70,11 @@ spec:
                 [synap-0@synap-0.synap-members:15700,
                 synap-1@synap-1.synap-members:15700,
                 synap-2@synap-2.synap-members:15700]
+            # Redis Cluster and Sentinel clients are sent to this name, which resolves in every namespace.
+            - {name: SYNAP_CLUSTER_ADVERTISED_HOST, value: $(SYNAP_CLUSTER_NODE).$(POD_SUBDOMAIN).$(POD_NAMESPACE).svc}
             - {name: SYNAP_CLUSTER_HOST, value: 0.0.0.0}
             - {name: SYNAP_REPLICATION_HOST, value: 0.0.0.0}
             - {name: SYNAP_TLS_REPLICATION, value: 'true'}
-            - {name: SYNAP_TLS_CERTIFICATE, value: /etc/synap/tls/tls.crt}
-            - {name: SYNAP_TLS_KEY, value: /etc/synap/tls/tls.key}
             - {name: SYNAP_TLS_PRIMARY_CA, value: /etc/synap/tls/ca.crt}
             - {name: SYNAP_CLUSTER_AUTO_REBALANCE, value: 'true'}
             - {name: SYNAP_GRID_ENABLED, value: 'true'}
@@ -79,6 +86,8 @@ spec:
                 fieldRef: {fieldPath: status.podIP}
             - {name: SYNAP_GRID_RAFT_ADDRESS, value: '$(SYNAP_CLUSTER_NODE).$(POD_SUBDOMAIN):15700'}
             - {name: SYNAP_GRID_KUBERNETES_SERVICE, value: $(POD_NAMESPACE)/synap-members}
+            - {name: SYNAP_TLS_CERTIFICATE, value: /etc/synap/tls/tls.crt}
+            - {name: SYNAP_TLS_KEY, value: /etc/synap/tls/tls.key}
             # The names by which clients reach it over HTTP. Add that of an Ingress, or another cluster domain.
             - name: SYNAP_HTTP_SERVER_NAMES
               value: >-
@@ -111,15 +120,18 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 2
           resources:
-            requests: {cpu: '1', memory: 2Gi}
-            limits: {memory: 2Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
           volumeMounts:
             - {name: data, mountPath: /var/lib/synap}
+            # For native libraries, uploads and profiles.
+            - {name: tmp, mountPath: /tmp}
             - {name: tls, mountPath: /etc/synap/tls, readOnly: true}
       volumes:
+        - {name: tmp, emptyDir: {}}
         - name: tls
           secret: {secretName: synap-tls, defaultMode: 0440}
   volumeClaimTemplates:
