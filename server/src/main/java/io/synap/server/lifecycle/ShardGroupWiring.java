@@ -25,6 +25,7 @@ import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.PubSubShardGroupBridge;
 import io.synap.server.data.queue.QueueHandlerRegistry;
 import io.synap.server.data.script.FunctionLibraryStore;
+import io.synap.server.data.stream.event.ScatterGatherEventSearch;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import io.synap.server.data.stream.subscription.RemotePartitionReader;
 import io.synap.server.data.topic.SharedTopicCoordinator;
@@ -68,6 +69,7 @@ record ShardGroupWiring(
         completions.enableForwarding(rpcClient);
         KeyspaceScatterGather.registerRpcHandlers(rpcClient);
         SharedTopicCoordinator.start(rpcClient, HttpWiring.topicLimits(config));
+        ScatterGatherEventSearch.registerRpcHandler(rpcClient);
         RemotePartitionReader.serve(rpcClient);
         for (ScatterGatherListing listing : List.of(
                 QueueHandlerRegistry.QUEUES,

@@ -59,6 +59,9 @@ public final class FeatureLevel {
     /** The level from which shard groups read each other's change feed, and members accept its cursors. */
     public static final int CLUSTER_FEED = 8;
 
+    /** The level from which a shard group searches its events for other groups. */
+    public static final int EVENT_SEARCH = 8;
+
     /** The level from which a member tells the leader its own ID of each Redis connection that it relays. */
     public static final int RELAYED_CLIENT_IDS = 8;
 

@@ -319,8 +319,7 @@ class ClusterWideCommandsTest {
         }
         String id = pages(1, "/events?correlation_id=c", "id").getFirst();
         assertThat(get(1, "/events/" + URLEncoder.encode(id, StandardCharsets.UTF_8) + "/descendants"))
-                .startsWith("501")
-                .contains("several groups");
+                .startsWith("200");
         try (SynapClient client = client(2)) {
             Value listed = client.command("topic.list", Arguments.none())
                     .toCompletableFuture()

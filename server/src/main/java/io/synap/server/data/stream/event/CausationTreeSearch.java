@@ -7,23 +7,34 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.HistoryMissException;
+import io.synap.server.core.topology.ScatterGather;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import io.synap.server.data.stream.event.EventSearchRpcs.FoundEvent;
+import io.synap.server.data.stream.event.EventSearchRpcs.SearchCursor;
+import io.synap.server.data.stream.event.EventSearchRpcs.SearchRequest;
+import io.synap.server.data.stream.event.EventSearchRpcs.SearchResult;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a page of an event's descendants: the events in all rooms that it caused, directly or transitively. The page
- * is written in time slices. Confined to one event loop.
+ * is written in time slices. Confined to one event loop, or with several shard groups to the
+ * scatter-gather job that collects the page.
  *
  * <p>Events in rooms that the client may not read are omitted, together with their descendants.
  *
@@ -33,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 final class CausationTreeSearch implements SlicedReplyWriter {
     static final int DEPTH_MAX = 64;
     private static final int STEPS_PER_ITERATION = 256;
+    private static final int QUERIES_PER_PAGE_MAX = 256;
     private static final int PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
     private final StreamServiceAdapter adapter;
@@ -101,10 +113,57 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         }
     }
 
+    void respond(CommandCall call) {
+        ShardGroupTopology groups = adapter.access().groups();
+        if (!groups.servesAll()) {
+            call.await(groups.scatterGather().start(this::gather), events -> {
+                ResultEncoder out = ListPagination.begin(call);
+                events.forEach(event -> out.verbatim(event.json().toArray()));
+                end(out);
+            });
+        } else if (!write(ListPagination.begin(call))) {
+            call.defer(this);
+        }
+    }
+
+    /** Collects a page from all shard groups, in the same order and with the same cursor as {@link #write}. */
+    private List<FoundEvent> gather(ScatterGather.Shards groups) throws IOException, InterruptedException {
+        List<FoundEvent> events = new ArrayList<>();
+        for (int queries = 0; queries < QUERIES_PER_PAGE_MAX && !isPageComplete(); ) {
+            Cause cause = path.getLast();
+            SearchCursor from = new SearchCursor(cause.shard, cause.position);
+            if (from.isEnd()) {
+                path.removeLast();
+                continue;
+            }
+            SearchResult result =
+                    ScatterGatherEventSearch.query(groups, allowed, new SearchRequest(cause.id, path.size(), from, 1));
+            queries++;
+            cause.shard = result.next().shard();
+            cause.position = result.next().position();
+            for (FoundEvent child : result.events()) {
+                if (!isAncestor(child.id())) {
+                    events.add(child);
+                    descend(child.id(), child.json().length());
+                }
+            }
+        }
+        return events;
+    }
+
+    private boolean isPageComplete() {
+        return path.isEmpty() || count == limit || bytes >= PAGE_BYTES_MAX;
+    }
+
+    /** An event that is its own ancestor is skipped, so that a causation cycle ends. */
+    private boolean isAncestor(String id) {
+        return path.stream().anyMatch(ancestor -> ancestor.id.equals(id));
+    }
+
     @Override
     public boolean write(ResultEncoder out) {
         for (int step = 0; step < STEPS_PER_ITERATION; step++) {
-            if (path.isEmpty() || count == limit || bytes >= PAGE_BYTES_MAX) {
+            if (isPageComplete()) {
                 end(out);
                 return true;
             }
@@ -135,8 +194,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         StreamEventCopyBuffer batch = adapter.batch();
         if (batch.count() > 0) {
             String id = matchedRoom.id(batch.offset(0));
-            // Skip an event that is its own ancestor, so that a causation cycle ends.
-            if (path.stream().noneMatch(ancestor -> ancestor.id.equals(id))) {
+            if (!isAncestor(id)) {
                 writeChildAndDescend(out, batch, id);
             }
         }
@@ -148,7 +206,11 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         out.beginObject();
         adapter.json().writeMembers(out, matchedRoom, batch, 0, Data.NATURAL);
         out.name("depth").number(path.size()).endObject();
-        bytes += out.size() - before;
+        descend(id, out.size() - before);
+    }
+
+    private void descend(String id, int eventBytes) {
+        bytes += eventBytes;
         count++;
         if (path.size() < DEPTH_MAX) {
             path.addLast(new Cause(id, 0, 0));
@@ -164,10 +226,8 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         try {
             Shard shard = adapter.access().openIfServed(cause.shard);
             if (shard == null) {
-                throw new SynapException(
-                        ErrorCode.NOT_SUPPORTED,
-                        "the effects of an event cannot be searched while the shards are in several groups of the"
-                                + " cluster; search by correlation_id");
+                // The first shard has left during this page. A retry searches all groups.
+                throw new SynapException(ErrorCode.SHARD_MOVING);
             }
             ShardStreamStore streamStore = shard.streams();
             adapter.batch().begin(streamStore, 1, 0);

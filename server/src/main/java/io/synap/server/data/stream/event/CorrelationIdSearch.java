@@ -11,11 +11,18 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.HistoryMissException;
+import io.synap.server.core.topology.ScatterGather;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import io.synap.server.data.stream.event.EventSearchRpcs.FoundEvent;
+import io.synap.server.data.stream.event.EventSearchRpcs.SearchCursor;
+import io.synap.server.data.stream.event.EventSearchRpcs.SearchRequest;
+import io.synap.server.data.stream.event.EventSearchRpcs.SearchResult;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Finds events by their correlation_id, in one room or in all that the client may read. Confined to one event loop.
  *
  * <p>Each page is sorted by time. Consecutive pages go through the shards, and within a shard through the events in
- * append order. A page ends before a shard that another shard group serves; that group serves the next page.
+ * append order. With several shard groups, a scatter-gather job collects the page. While one of them is down or too
+ * old for that, a page ends before a shard of another group, which serves the next page.
  */
 public final class CorrelationIdSearch {
     static final int SLICE_EVENTS = 16;
@@ -60,7 +68,13 @@ public final class CorrelationIdSearch {
 
     /** Replies with events of all rooms that the client may read. */
     void searchAllRooms(CommandCall call, String correlation, @Nullable String cursor, int limit) {
-        respond(call, new Page(call.accessFilter(), correlation, cursor, limit, 0, HashSlots.SHARDS - 1, null));
+        Page page = new Page(call.accessFilter(), correlation, cursor, limit, 0, HashSlots.SHARDS - 1, null);
+        ShardGroupTopology groups = adapter.access().groups();
+        if (!groups.servesAll() && ScatterGatherEventSearch.isAvailable(groups)) {
+            call.await(groups.scatterGather().start(page::gather), filled -> filled.end(ListPagination.begin(call)));
+        } else {
+            respond(call, page);
+        }
     }
 
     private static void respond(CommandCall call, Page page) {
@@ -146,6 +160,23 @@ public final class CorrelationIdSearch {
                 }
             }
             return false;
+        }
+
+        /** Fills the page from all shard groups, on the thread of a job. */
+        private Page gather(ScatterGather.Shards groups) throws IOException, InterruptedException {
+            String id = new String(correlation, StandardCharsets.UTF_8);
+            for (; shard <= lastShard && !isFull(); steps += STEPS_PER_ITERATION) {
+                SearchRequest request =
+                        new SearchRequest(id, 0, new SearchCursor(shard, position), limit - matches.size());
+                SearchResult result = ScatterGatherEventSearch.query(groups, allowed, request);
+                for (FoundEvent event : result.events()) {
+                    matches.add(new Match(event.time(), event.json().toArray()));
+                    bytes += event.json().length();
+                }
+                shard = result.next().shard();
+                position = result.next().position();
+            }
+            return this;
         }
 
         private boolean isFull() {

@@ -6,7 +6,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
@@ -53,10 +52,7 @@ public final class EventCorrelationHandlers {
                 event,
                 query.textOrNull(CommonCommandFields.CURSOR),
                 adapter.pageLimit(query));
-        var _ = ListPagination.begin(call);
-        if (!search.write(call.out())) {
-            call.defer(search);
-        }
+        search.respond(call);
     }
 
     /** The room may have removed the event, but it must have existed. */
