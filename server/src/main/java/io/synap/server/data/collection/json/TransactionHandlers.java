@@ -110,7 +110,7 @@ final class TransactionHandlers {
         executor.registry()
                 .add(TransactionDescriptors.TRANSACTION_RUN, this::handleRun)
                 .add(TransactionDescriptors.TRANSACTION_EXEC, this::handleExec)
-                .add(TransactionDescriptors.TRANSACTION_WATCH, this::watch)
+                .add(TransactionDescriptors.TRANSACTION_WATCH, this::handleWatch)
                 .add(TransactionDescriptors.TRANSACTION_MULTI, call -> {
                     openTransactions.begin(owner(call), accessor.now());
                     beginSuccessResponse(call, "Transaction started").endObject();
@@ -176,6 +176,15 @@ final class TransactionHandlers {
                 .flag(true)
                 .endObject();
         return true;
+    }
+
+    private void handleWatch(CommandCall call) {
+        try {
+            watch(call);
+        } catch (ShardNotServedException e) {
+            // If the request were forwarded, the other group would hold the watch, and the exec here would ignore it.
+            throw call.payload().has(CLIENT_ID) ? otherGroupError() : e;
+        }
     }
 
     private void watch(CommandCall call) {
@@ -257,9 +266,13 @@ final class TransactionHandlers {
             openTransactions.restore(owner, transaction);
             throw e;
         } catch (ShardNotServedException e) {
-            throw new SynapException(
-                    ErrorCode.NOT_SUPPORTED, "another group of the cluster serves the keys; use transaction.run");
+            throw otherGroupError();
         }
+    }
+
+    private static SynapException otherGroupError() {
+        return new SynapException(
+                ErrorCode.NOT_SUPPORTED, "another group of the cluster serves the keys; use transaction.run");
     }
 
     /**
