@@ -267,15 +267,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
         }
     }
 
-    /**
-     * Retries until there is a response, so a {@linkplain ShardGroupRpc#isRetryable retryable} request may be delivered
-     * twice.
-     *
-     * @param group supplies the target group for each attempt; 0 while there is none
-     * @param request called for each attempt
-     * @throws SynapException NO_LEADER if there is no response within the timeout; LEADER_LOST if the outcome of an RPC
-     *     is unknown, and it must not be retried
-     */
+    @Override
     public <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException {
         Retries retries = new Retries(timeoutMillis);

@@ -7,6 +7,7 @@ import io.synap.server.core.rpc.ShardGroupRpc;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /** Fans a command out to all shard groups and merges the results. Implementations are thread-safe. */
@@ -38,6 +39,12 @@ public interface ScatterGather {
 
         @Override
         public <Q, R> R callOwner(int shard, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) {
+            throw refusal();
+        }
+
+        @Override
+        public <Q, R> R callWithRetry(
+                IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) {
             throw refusal();
         }
 
@@ -84,6 +91,18 @@ public interface ScatterGather {
      * @throws IOException if the outcome is not known
      */
     <Q, R> R call(int group, ShardGroupRpc<Q, R> rpc, Q request) throws IOException;
+
+    /**
+     * Retries until there is a response, so a {@linkplain ShardGroupRpc#isRetryable retryable} request may be delivered
+     * twice.
+     *
+     * @param group supplies the target group for each attempt; 0 while there is none
+     * @param request called for each attempt
+     * @throws SynapException NO_LEADER if there is no response within the timeout; LEADER_LOST if the outcome of an RPC
+     *     that is not retryable is unknown
+     */
+    <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
+            throws InterruptedException;
 
     /**
      * Calls the leader of the group that serves a shard, and blocks. Retries during a migration or a failover.

@@ -1,5 +1,6 @@
 package io.synap.server.data.collection.json;
 
+import io.synap.client.wire.Arguments;
 import io.synap.engine.family.DataTypeStore.Kind;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
@@ -17,6 +18,7 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.dispatch.RedisCommandBridge.ConnectionState;
+import io.synap.server.core.dispatch.ScriptCacheBroadcast;
 import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.IdempotencySequencer;
@@ -138,6 +140,9 @@ public final class RespBridgeHandlers {
         if (!accessFilter.allowsAllNames()) {
             respTranslator.keys().forEach(key -> accessFilter.require(scratch.set(key)));
         }
+        if (spec.family() == CommandFamily.SCRIPT && routeScriptCommand(spec, call, respTranslator)) {
+            return;
+        }
         int resultStep = mapping.steps().size() - 1;
         // The result is the reply of the last step that is not optional.
         while (mapping.steps().get(resultStep).getFirst() instanceof RespCommandMapping.OptionalGroup) {
@@ -178,6 +183,24 @@ public final class RespBridgeHandlers {
         } else {
             executeAndRespond(request, call, writer);
         }
+    }
+
+    /** Returns true if the command concerns the script cache, and was started in all shard groups. */
+    private boolean routeScriptCommand(CommandSpec spec, CommandCall call, JsonToRespTranslator command) {
+        if (accessor.groups().otherGroups().isEmpty()) {
+            return false;
+        }
+        // The group of the keys must look up a digest, because its cache can have scripts that this one lacks.
+        accessor.requireShardsServed(shardMaskOf(command.keys()));
+        List<byte[]> words = command.steps().getFirst();
+        return switch (spec.name()) {
+            case "script.load" ->
+                ScriptCacheBroadcast.tryStart(executor, call, Arguments.none().bytes("script", words.getLast()));
+            case "script.exists" ->
+                ScriptCacheBroadcast.tryStart(
+                        executor, call, Arguments.none().bytesList("hashes", words.subList(2, words.size())));
+            default -> false;
+        };
     }
 
     /** One attempt of a long poll. Returns false if the reply is null and the request keeps waiting. */
@@ -251,12 +274,18 @@ public final class RespBridgeHandlers {
     }
 
     void flushScripts(CommandCall call) {
+        if (ScriptCacheBroadcast.tryStart(executor, call, Arguments.none())) {
+            return;
+        }
         int cached = commandBridge().cachedScripts();
         var _ = runScriptSubcommand("FLUSH");
         call.out().beginObject().name("cleared").number(cached).endObject();
     }
 
     void killScript(CommandCall call) {
+        if (ScriptCacheBroadcast.tryStart(executor, call, Arguments.none())) {
+            return;
+        }
         call.out()
                 .beginObject()
                 .name("terminated")
