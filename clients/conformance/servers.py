@@ -48,13 +48,16 @@ class Server:
         return reply["payload"] if reply["success"] else Error(f"{reply['code']}: {reply['error']}")
 
     async def await_writes(self) -> None:
+        await self.await_success("kv.set", {"key": "ready", "value": self.name})
+
+    async def await_success(self, name: str, arguments: dict[str, Json]) -> Json:
         for _ in range(START_SECONDS_MAX * 10):
             if not self.is_running():
                 raise Failure(f"{self.name} has exited:\n{self._log.read_text()[-2000:]}")
-            if not isinstance(await self.command("kv.set", {"key": "ready", "value": self.name}), Error):
-                return
+            if not isinstance(result := await self.command(name, arguments), Error):
+                return result
             await asyncio.sleep(0.1)
-        raise Failure(f"{self.name} takes no writes")
+        raise Failure(f"{self.name} refuses {name}: {result}")
 
     async def cluster_status(self) -> Json:
         return await asyncio.to_thread(self._request, "/api/v1/cluster", None)
@@ -71,8 +74,8 @@ def _free_ports(count: int) -> list[int]:
 
 
 @contextmanager
-def single_server(folder: Path) -> Iterator[Server]:
-    server = Server("server", folder, _free_ports(1)[0], [])
+def single_server(folder: Path, settings: list[str]) -> Iterator[Server]:
+    server = Server("server", folder, _free_ports(1)[0], settings)
     try:
         yield server
     finally:
@@ -80,14 +83,13 @@ def single_server(folder: Path) -> Iterator[Server]:
 
 
 @contextmanager
-def cluster(folder: Path) -> Iterator[list[Server]]:
-    ports = iter(_free_ports(9))
-    names = ("n1", "n2", "n3")
+def cluster(folder: Path, names: list[str], common: list[str]) -> Iterator[list[Server]]:
+    ports = iter(_free_ports(3 * len(names)))
     nodes = ",".join(f"{name}@127.0.0.1:{next(ports)}" for name in names)
     with ExitStack() as running:
         members = []
         for name in names:
-            settings = ["cluster.enabled=true", f"cluster.node={name}", f"cluster.nodes=[{nodes}]", "logs.enabled=false"]
+            settings = ["cluster.enabled=true", f"cluster.node={name}", f"cluster.nodes=[{nodes}]", *common]
             members.append(Server(name, folder, next(ports), [*settings, f"replication.port={next(ports)}"]))
             running.callback(members[-1].kill)
         yield members

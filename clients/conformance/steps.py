@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import random
 import re
 import secrets
 from collections.abc import Awaitable, Callable, Coroutine
@@ -20,16 +21,20 @@ from scenario import (
     parse_arguments,
 )
 from servers import Server
+from topology import Deployment, ShardMover, has_difference
 
 _OPENING = ("connect", "worker", "follow", "watch", "subscribe")
 _VIAS = ("key", "list", "queue", "room", "channel")
 _REPEATS_AROUND_FAILOVER = 20
+_MIGRATION_PAUSE_SECONDS_MAX = 0.3
+_STEP_DELAY_SECONDS_MAX = 0.2
 
 
 @dataclass
 class Site:
     """The servers of a run, in the order in which a client tries them."""
 
+    deployment: Deployment
     servers: list[Server]
     timeout: float
     """Seconds after which a step has failed."""
@@ -53,19 +58,34 @@ class Run:
         self._repeated: dict[int, list[Json]] = {}
         self._handled: dict[int, set[str]] = {}
         self._handles = itertools.count(-1, -1)
+        self._names: list[str] = [self._variables["name"]]
+        """The names whose shards migrate; empty when the run has ended."""
 
     async def execute(self) -> None:
         for proxy in self.proxies:
             await proxy.start()
+        mover = self.site.deployment.mover
+        migrations = asyncio.create_task(self._migrate(mover)) if mover else None
         try:
             self._variables["client"] = await self._call("connect")
             for step in self.scenario.steps:
+                if mover and not self.scenario.has("timing"):
+                    # Without a delay, most scenarios would end before their first migration.
+                    await asyncio.sleep(random.uniform(0, _STEP_DELAY_SECONDS_MAX))
                 await self._execute_in_time(step)
         finally:
             self.awaits_failover.set()
             is_closed = await self._close()
+            self._names.clear()
+            if migrations:
+                await migrations
         if not is_closed:
             raise Failure("a client, worker or subscription does not close")
+
+    async def _migrate(self, mover: ShardMover) -> None:
+        while self._names:
+            await mover.move(random.choice(self._names))
+            await asyncio.sleep(random.uniform(0, _MIGRATION_PAUSE_SECONDS_MAX))
 
     async def _execute_in_time(self, step: Step) -> None:
         self._last = None
@@ -81,7 +101,9 @@ class Run:
 
     async def _execute(self, step: Step) -> None:
         self._expected = step.expected
-        result = await self._act(self._substitute(step.action))
+        action = self._substitute(step.action)
+        self._names += re.findall(r"\b(?:key|queue|room)=(\S+)", action)
+        result = await self._act(action)
         if step.variable:
             self._variables[step.variable] = result
         self._check(result)
@@ -200,7 +222,7 @@ class Run:
         """Checks each way to write and read the value, or one."""
         results = {}
         for each in [via] if via else _VIAS:
-            name = f"c{secrets.token_hex(6)}"
+            name = "{" + self._variables["name"] + "}" + secrets.token_hex(6)
             if each in ("queue", "room"):
                 await self.do_server("queue.create" if each == "queue" else "stream.create", **{each: name})
             request = {"client": self._variables["client"], "via": each, "name": name, "value": value}
@@ -252,8 +274,16 @@ class Run:
     # --- the servers and the network ---
 
     async def do_server(self, command: str, /, **arguments: Json) -> Json:
-        """Executes a command without the client."""
-        return await next(each for each in self.site.servers if each.is_running()).command(command, arguments)
+        """Executes a command without the client, on the last member or in the other shard group."""
+        deployment = self.site.deployment
+        running = [each for each in deployment.members if each.is_running()]
+        server = deployment.mover.server if deployment.mover else running[-1]
+
+        def is_final(result: Json) -> bool:
+            is_moving = isinstance(result, Error) and result.code.startswith("SHARD_MOVING")
+            return not (is_moving and has_difference(deployment.topology, "retry"))
+
+        return await self._poll(lambda: server.command(command, arguments), is_final)
 
     async def do_until(self, command: str, /, **arguments: Json) -> Json:
         """Repeats `server` until the result is the expected one."""

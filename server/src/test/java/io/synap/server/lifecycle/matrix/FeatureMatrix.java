@@ -24,6 +24,7 @@ final class FeatureMatrix implements AutoCloseable {
     private static final int STAGE_SECONDS_MAX = 60;
 
     private final Column column;
+    private final Topology topology;
     private final List<MatrixRowRunner> rows = new CopyOnWriteArrayList<>();
     private final List<AssertionError> failures = new CopyOnWriteArrayList<>();
     private final TestHttpClient http = new TestHttpClient();
@@ -33,16 +34,28 @@ final class FeatureMatrix implements AutoCloseable {
     }
 
     FeatureMatrix(Column column) {
+        this(column, Topology.SINGLE);
+    }
+
+    FeatureMatrix(Topology topology) {
+        this(Column.TOPOLOGY, topology);
+    }
+
+    FeatureMatrix(Column column, Topology topology) {
         this.column = column;
+        this.topology = topology;
         MatrixRow.ALL.stream()
                 .filter(row -> !row.declares(Part.EXCEPT, column))
+                .filter(row -> row.lines(Part.DIFFERS).stream().noneMatch(topology::has))
+                .filter(row ->
+                        column == Column.TOPOLOGY || row.lines(Part.COMPARE).isEmpty())
                 .filter(row -> row.name().matches(System.getProperty("synap.rows", ".*")))
                 .forEach(row -> rows.add(new MatrixRowRunner(row)));
     }
 
     /** An administrator's client. */
     MatrixClient client(int httpPort, int respPort) {
-        return new MatrixClient(http, httpPort, respPort, ThreeVoterCluster.KEY);
+        return new MatrixClient(http, topology, httpPort, respPort, ThreeVoterCluster.KEY);
     }
 
     MatrixClient client(TestServer server) {
@@ -51,6 +64,21 @@ final class FeatureMatrix implements AutoCloseable {
 
     MatrixClient client(ServerProcess server) {
         return client(server.httpPort(), server.respPort());
+    }
+
+    /** Runs the steps that span shards or servers, on an empty keyspace. A failed step does not end its row. */
+    void compare(MatrixClient client, MatrixClient other) throws InterruptedException {
+        inTurn("compare", row -> {
+            for (String line : row.row.lines(Part.COMPARE)) {
+                MatrixClient target = line.startsWith("other ") ? other : client;
+                String step = topology.resolve(line.replaceFirst("^other ", ""));
+                try {
+                    row.expect(step, row.send(step, target), target);
+                } catch (AssertionError e) {
+                    recordFailure("compare", row, e);
+                }
+            }
+        });
     }
 
     /** Creates each row's data, and opens its subscription. */
@@ -72,7 +100,7 @@ final class FeatureMatrix implements AutoCloseable {
             row.assertUnchanged(client);
             if (row.subscribes()) {
                 row.awaitEnd();
-                if (row.row.lines(Part.RESUME).isEmpty() || row.row.declares(Part.GAP, column)) {
+                if (row.row.lines(Part.RESUME).isEmpty()) {
                     row.subscribe(client, Part.SUBSCRIBE);
                 } else {
                     row.publish(client);
@@ -119,8 +147,7 @@ final class FeatureMatrix implements AutoCloseable {
             try {
                 action.apply(row);
             } catch (Exception | AssertionError e) {
-                String cell = "%s, %s, %s: %s; %s".formatted(row.row.name(), column, stage, row.activity(), e);
-                failures.add(new AssertionError(cell, e));
+                recordFailure(stage, row, e);
                 rows.remove(row);
                 row.close();
             }
@@ -130,6 +157,11 @@ final class FeatureMatrix implements AutoCloseable {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             threads.invokeAll(tasks, STAGE_SECONDS_MAX, TimeUnit.SECONDS);
         }
+    }
+
+    private void recordFailure(String stage, MatrixRowRunner row, Throwable cause) {
+        String cell = "%s, %s, %s: %s; %s".formatted(row.row.name(), column, stage, row.activity(), cause);
+        failures.add(new AssertionError(cell, cause));
     }
 
     @Override

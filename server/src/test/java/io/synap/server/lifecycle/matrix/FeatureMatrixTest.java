@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("ci")
 class FeatureMatrixTest {
-    private static final String NOTIFICATIONS = "pubsub.notify_keyspace_events=KA";
+    static final String NOTIFICATIONS = "pubsub.notify_keyspace_events=KA";
     private static final String OUT_OF_MEMORY = "(?s).*(OOM|OUT_OF_MEMORY).*";
 
     /** Jobs and schedules of other types are hidden. */
@@ -229,7 +229,7 @@ class FeatureMatrixTest {
     @Test
     @Tag("nightly")
     void everyFeatureSurvivesShardMigration() throws Exception {
-        try (FeatureMatrix matrix = new FeatureMatrix(Column.MIGRATION);
+        try (FeatureMatrix matrix = new FeatureMatrix(Column.MIGRATION, Topology.SHARDED);
                 TwoGroupCluster groups =
                         new TwoGroupCluster(folder, NOTIFICATIONS, "auth.admin_key_file=" + folder.resolve("key"))) {
             groups.authorize("Bearer " + ThreeVoterCluster.KEY);

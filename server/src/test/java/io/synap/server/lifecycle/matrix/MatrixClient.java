@@ -13,16 +13,20 @@ import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 
 /** Sends the requests of {@code feature-matrix.txt} to one server, with one API key. Thread-safe. */
-record MatrixClient(TestHttpClient http, int httpPort, int respPort, String key) {
+record MatrixClient(TestHttpClient http, Topology topology, int httpPort, int respPort, String key) {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final Pattern WORD = Pattern.compile("\"([^\"]*+)\"|\\S++");
+    private static final Pattern MIGRATING = Pattern.compile("SHARD_MOVING|^refused: (TRYAGAIN|MOVED) ");
+    private static final int RETRIES_MAX = 400;
+    private static final Duration RETRY_DELAY = Duration.ofMillis(25);
 
     MatrixClient with(String otherKey) {
-        return new MatrixClient(http, httpPort, respPort, otherKey);
+        return new MatrixClient(http, topology, httpPort, respPort, otherKey);
     }
 
     /** Creates an API key with the grants {@code RESOURCE=ACTIONS}, in which $ stands for the name. */
@@ -64,9 +68,23 @@ record MatrixClient(TestHttpClient http, int httpPort, int respPort, String key)
 
     /** Returns the result, or an object whose field {@code refusal} has the error. */
     JsonNode send(String request) throws IOException, InterruptedException {
+        JsonNode reply = sendOnce(request);
+        for (int i = 0; i < RETRIES_MAX && shouldRetry(reply.path("refusal").asText()); i++) {
+            Thread.sleep(RETRY_DELAY);
+            reply = sendOnce(request);
+        }
+        return reply;
+    }
+
+    /** Whether the manual tells a client in this topology to retry after this error. */
+    private boolean shouldRetry(String error) {
+        return topology.has(Topology.RETRY) && MIGRATING.matcher(error).find();
+    }
+
+    private JsonNode sendOnce(String request) throws IOException, InterruptedException {
         String[] words = request.split(" ", 3);
         if (words[0].equals("as")) {
-            return with(words[1]).send(words[2]);
+            return with(words[1]).sendOnce(words[2]);
         }
         if (words[0].equals("ws")) {
             try (JsonWebSocketClient socket = socket()) {
@@ -113,7 +131,7 @@ record MatrixClient(TestHttpClient http, int httpPort, int respPort, String key)
                                 : word.group(1).replace("\\n", "\n"))
                         .toArray(String[]::new));
                 if (reply instanceof RespClient.ErrorReply(String message)) {
-                    return message.startsWith("MOVED ") && port == respPort
+                    return message.startsWith("MOVED ") && port == respPort && topology.has(Topology.REDIS_REDIRECT)
                             ? redis(Integer.parseInt(message.replaceFirst(".*:", "")), database, command)
                             : refusal(message);
                 }

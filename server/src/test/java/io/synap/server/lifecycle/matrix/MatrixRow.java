@@ -25,8 +25,9 @@ record MatrixRow(String name, Map<Part, List<String>> parts) {
         SUBSCRIBE,
         PUBLISH,
         RESUME,
+        COMPARE,
+        DIFFERS,
         EXCEPT,
-        GAP,
         FILTERED
     }
 
@@ -38,7 +39,8 @@ record MatrixRow(String name, Map<Part, List<String>> parts) {
         MIGRATION,
         MEMORY,
         EVICTION,
-        GRANT
+        GRANT,
+        TOPOLOGY
     }
 
     List<String> lines(Part part) {
@@ -48,6 +50,13 @@ record MatrixRow(String name, Map<Part, List<String>> parts) {
     /** Whether a line {@code PART COLUMN…: REASON} names the column. */
     boolean declares(Part part, Column column) {
         return lines(part).stream().anyMatch(line -> columns(line).contains(column));
+    }
+
+    /** The names whose shards hold the row's data: its own, and the hash tag of the extensions if it uses one. */
+    List<String> shardNames() {
+        return lines(Part.GRANT).stream().anyMatch(grant -> grant.contains("logs"))
+                ? List.of(name, "{logs}")
+                : List.of(name);
     }
 
     private static List<Column> columns(String declaration) {

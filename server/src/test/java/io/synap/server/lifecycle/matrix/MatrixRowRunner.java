@@ -37,6 +37,7 @@ final class MatrixRowRunner implements AutoCloseable {
     private final Map<String, String> variables = new HashMap<>(Map.of("pad", "0123456789".repeat(1600)));
     private List<String> state = List.of();
     private @Nullable JsonWebSocketClient socket;
+    private @Nullable ShardMover mover;
     private String key = ThreeVoterCluster.KEY;
     private int published;
     private int received;
@@ -66,8 +67,25 @@ final class MatrixRowRunner implements AutoCloseable {
 
     /** Executes a part, and remembers the state after it. */
     void run(Part part, MatrixClient client) {
-        row.lines(part).forEach(step -> expect(step, send(step, client), client));
+        row.lines(part).forEach(step -> execute(step, client));
         remember(client);
+    }
+
+    /** From here on, each step that is not a read starts during a migration of one of the row's shards. */
+    void migrateDuringSteps(ShardMover shardMover) {
+        mover = shardMover;
+    }
+
+    private void execute(String step, MatrixClient client) {
+        // A subscriber cannot resume before the first event has given it a cursor.
+        if (mover != null && (socket == null || received > 0)) {
+            mover.start(row.shardNames());
+        }
+        expect(step, send(step, client), client);
+    }
+
+    static String requestOf(String step) {
+        return EXPECTATION.split(step, 2)[0];
     }
 
     void remember(MatrixClient client) {
@@ -127,7 +145,7 @@ final class MatrixRowRunner implements AutoCloseable {
     JsonNode send(String step, MatrixClient client) {
         activity = step;
         try {
-            JsonNode reply = own(client).send(fill(EXPECTATION.split(step, 2)[0]));
+            JsonNode reply = own(client).send(fill(requestOf(step)));
             activity = step + " returned " + reply;
             return reply;
         } catch (IOException e) {
@@ -194,6 +212,9 @@ final class MatrixRowRunner implements AutoCloseable {
     }
 
     void subscribe(MatrixClient client, Part how) throws InterruptedException {
+        if (mover != null && received == 0) {
+            mover.awaitEnd();
+        }
         assertThat(trySubscribe(client, how).path("success").asBoolean())
                 .as("the subscription is accepted")
                 .isTrue();
@@ -202,7 +223,7 @@ final class MatrixRowRunner implements AutoCloseable {
     void publish(MatrixClient client) {
         variables.put("token", "token-" + ++published + "-");
         for (String step : row.lines(Part.PUBLISH)) {
-            expect(step, send(step, client), client);
+            execute(step, client);
         }
     }
 
@@ -211,11 +232,33 @@ final class MatrixRowRunner implements AutoCloseable {
         while (received < published) {
             JsonNode event = next();
             assertThat(isEnd(event)).as("the subscription has ended").isFalse();
-            if (event.toString().contains("token-")
-                    && !event.path("type").asText().equals("leave")) {
-                assertThat(event.toString()).contains("token-" + ++received + "-");
-                variables.put("cursor", event.path("cursor").asText());
+            accept(event);
+        }
+    }
+
+    /** Like {@link #receive}, but subscribes again when a migration ends the subscription. */
+    void receiveAcrossMigrations(MatrixClient client) throws InterruptedException {
+        while (received < published) {
+            JsonNode event = next();
+            if (!isEnd(event)) {
+                accept(event);
+                continue;
             }
+            assertThat(client.topology().has(Topology.RESUBSCRIBE)).isTrue();
+            assertThat(event.path("code").asText()).isEqualTo("SHARD_MOVING");
+            if (row.lines(Part.RESUME).isEmpty()) {
+                received = published;
+                subscribe(client, Part.SUBSCRIBE);
+            } else {
+                subscribe(client, Part.RESUME);
+            }
+        }
+    }
+
+    private void accept(JsonNode event) {
+        if (event.toString().contains("token-") && !event.path("type").asText().equals("leave")) {
+            assertThat(event.toString()).contains("token-" + ++received + "-");
+            variables.put("cursor", event.path("cursor").asText());
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * At least one call of every command, with valid arguments, in an order in which most of them succeed. Those on the
  * connection itself, such as subscriptions, are tested apart. Stateless.
  */
-final class CommandSamples {
+public final class CommandSamples {
     private static final String SCRIPT = """
         kv.set {'key':'a','value':'x','ttl':600}
         kv.set {'key':'doc','value':{'b':[1,2.5,null,true],'c':'é'}}
@@ -229,7 +229,7 @@ final class CommandSamples {
     private CommandSamples() {}
 
     /** One call in each line: the name of the command, and its payload with ' for ". */
-    static List<String> lines() {
+    public static List<String> lines() {
         return Stream.concat(
                         CollectionCommandSamples.lines().stream().map(CollectionCommandSamples.Line::request),
                         SCRIPT.strip().lines())
