@@ -97,10 +97,15 @@ final class BackupCopyJob {
      * @return the snapshot and log range that hold the source's data
      */
     RepairPlan verifySourceAndInheritGaps() throws IOException {
-        IntegrityReport report = doctor(files).examineUnlocked(source);
+        return verifyAndInheritGaps(source);
+    }
+
+    /** Like {@link #verifySourceAndInheritGaps}, for one of several folders that are merged. */
+    RepairPlan verifyAndInheritGaps(Path folder) throws IOException {
+        IntegrityReport report = doctor(files).examineUnlocked(folder);
         report.gaps().forEach(this::markIncomplete);
-        RepairPlan content = requireUndamaged(source, report);
-        isAppliedOnly = ManifestFile.read(files, source).isCopy() && BackupInventoryFile.isAppliedOnly(files, source);
+        RepairPlan content = requireUndamaged(folder, report);
+        isAppliedOnly |= ManifestFile.read(files, folder).isCopy() && BackupInventoryFile.isAppliedOnly(files, folder);
         return content;
     }
 
@@ -154,7 +159,6 @@ final class BackupCopyJob {
         for (String name : EXTRA_FILES) {
             if (files.exists(source.resolve(name))) {
                 copyFile(name, Long.MAX_VALUE);
-                extraFiles.add(name);
             }
         }
     }
@@ -209,7 +213,7 @@ final class BackupCopyJob {
         if (!sourceFiles.isEmpty()) {
             files.createDirectories(targetHistory.path());
             for (HistoryFileId fileId : sourceFiles) {
-                runner.run(sourceHistory.path(fileId), () -> copyHistoryFile(fileId));
+                runner.run(sourceHistory.path(fileId), () -> copyHistoryFile(sourceHistory, fileId));
             }
             targetHistory.sync();
         }
@@ -223,8 +227,22 @@ final class BackupCopyJob {
         }
     }
 
-    private void copyHistoryFile(HistoryFileId fileId) throws IOException {
-        Path from = sourceHistory.path(fileId);
+    /** Hard-links or copies those history files of a folder that the target lacks, and verifies them. */
+    void addHistoryOf(Path folder) throws IOException {
+        HistoryFolder history = new HistoryFolder(files, folder);
+        for (HistoryFileId fileId : history.list()) {
+            files.createDirectories(targetHistory.path());
+            if (!files.exists(targetHistory.path(fileId))) {
+                copyHistoryFile(history, fileId);
+            }
+        }
+        if (files.exists(targetHistory.path())) {
+            targetHistory.sync();
+        }
+    }
+
+    private void copyHistoryFile(HistoryFolder history, HistoryFileId fileId) throws IOException {
+        Path from = history.path(fileId);
         Path to = targetHistory.path(fileId);
         // A history file is never changed, only replaced, so a link is as good as a copy on the same disk.
         bytes += files.link(from, to) ? files.size(to) : FileCopy.copy(files, from, to, Long.MAX_VALUE);
@@ -234,7 +252,7 @@ final class BackupCopyJob {
         } catch (IOException e) {
             try {
                 // If the source is corrupt too, record the loss and continue. Otherwise the copying itself has failed.
-                var _ = sourceHistory.verify(fileId);
+                var _ = history.verify(fileId);
             } catch (CorruptDataException sourceCorruption) {
                 recordLostHistoryFile(sourceCorruption.describe());
                 return;
@@ -243,7 +261,7 @@ final class BackupCopyJob {
         }
     }
 
-    private void recordLostHistoryFile(String problem) {
+    void recordLostHistoryFile(String problem) {
         lacksHistory = true;
         addWarning("the copy lacks sealed events: " + problem);
     }
@@ -302,7 +320,7 @@ final class BackupCopyJob {
     /**
      * Marks the target as unfinished, and deletes the files of an interrupted copy. Fails if it contains anything else.
      */
-    private void resetTarget() throws IOException {
+    void resetTarget() throws IOException {
         files.createDirectories(target);
         boolean wasInterrupted = files.exists(unfinishedMarker());
         for (String name : files.list(target)) {
@@ -328,17 +346,30 @@ final class BackupCopyJob {
         return target.resolve(DataDirectory.UNFINISHED);
     }
 
+    static boolean isDataFile(String name) {
+        return WalSegmentNames.isSegment(name) || SnapshotFiles.isSnapshot(name) || EXTRA_FILES.contains(name);
+    }
+
+    /** Whether an interrupted backup or restore can have left this file, which may be a temporary one. */
     private static boolean isBackupFile(String name) {
-        return WalSegmentNames.isSegment(name)
-                || SnapshotFiles.isSnapshot(name)
+        return isDataFile(name.replace(".writing", ""))
+                || name.endsWith(".preparing")
                 || name.equals(WalWatermark.NAME)
-                || EXTRA_FILES.contains(name)
                 || name.startsWith(BackupInventoryFile.NAME)
+                || name.startsWith(ClusterBackup.NAME)
                 || name.startsWith(ManifestFile.NAME);
     }
 
     private void copyFile(String name, long bytesMax) throws IOException {
-        bytes += FileCopy.copy(files, source.resolve(name), target.resolve(name), bytesMax);
+        addWrittenFile(name, FileCopy.copy(files, source.resolve(name), target.resolve(name), bytesMax));
+    }
+
+    /** Adds a file of the target to the report and to the inventory. */
+    void addWrittenFile(String name, long size) {
+        bytes += size;
         fileCount++;
+        if (EXTRA_FILES.contains(name)) {
+            extraFiles.add(name);
+        }
     }
 }

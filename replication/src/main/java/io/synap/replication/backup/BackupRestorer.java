@@ -57,16 +57,20 @@ public final class BackupRestorer {
         List<Long> segments = WalSegmentNames.list(files, backup);
         files.createDirectories(directory);
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            if (AppliedIndex.isMember(files, directory) || FullSyncReceiver.isComplete(files, directory)) {
-                throw new IOException(directory
-                        + " is not empty: it contains a Raft log or a full sync, which would change the restored data");
-            }
+            refuseReplicatedData(files, directory);
             job.copySnapshotsAndLog(restored, segments, content.end());
             job.copyHistory(_ -> true);
             if (!allowsIncomplete) {
                 job.discardAndFailIfIncomplete();
             }
             return job.writeManifestAndVerify(restored);
+        }
+    }
+
+    static void refuseReplicatedData(FileStore files, Path directory) throws IOException {
+        if (AppliedIndex.isMember(files, directory) || FullSyncReceiver.isComplete(files, directory)) {
+            throw new IOException(directory
+                    + " is not empty: it contains a Raft log or a full sync, which would change the restored data");
         }
     }
 }

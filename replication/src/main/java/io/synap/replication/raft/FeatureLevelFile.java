@@ -27,10 +27,13 @@ public final class FeatureLevelFile {
      * @throws IOException if it exceeds {@code levelMax}, the highest level that this version supports
      */
     public static void ensureAtMost(int levelMax, FileStore files, Path directory) throws IOException {
+        ensureAtMost(levelMax, readIfPresent(files, directory));
+    }
+
+    /** Returns the stored level; 0 if the file is missing or damaged. */
+    public static int readIfPresent(FileStore files, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
-        if (files.exists(path)) {
-            ensureAtMost(levelMax, read(files, path));
-        }
+        return files.exists(path) ? read(files, path) : 0;
     }
 
     private static int read(FileStore files, Path path) throws IOException {

@@ -1,9 +1,16 @@
 package io.synap.replication.snapshot;
 
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.StateMachine;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
 /** The snapshot files of a directory. Thread-safe, no state. */
@@ -43,6 +50,31 @@ public final class SnapshotFiles {
             if (!listed.contains(name)) {
                 files.delete(directory.resolve(name));
             }
+        }
+    }
+
+    /** Writes a state that does not change as the first snapshot of a directory, under a random history id. */
+    public static SnapshotInfo writeFirst(
+            FileStore files,
+            Path directory,
+            StateMachine machine,
+            DiskHistoryFileStore historyFiles,
+            long nowMillis,
+            RandomGenerator random)
+            throws IOException {
+        ReplicationHistoryId history = ReplicationHistoryId.random(random);
+        long serial = historyFiles.beginSnapshot();
+        try (FileHandle file = files.create(directory.resolve(SnapshotInfo.fileNameOf(1)));
+                SnapshotWriter writer =
+                        new SnapshotWriter(file, random.nextInt(), new SnapshotThrottle(0, () -> false))) {
+            writer.begin(1, history, nowMillis);
+            for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+                try (ShardImage image = machine.openImage(shard)) {
+                    writer.writeShard(image);
+                }
+            }
+            historyFiles.awaitDurableOrEmbed(serial, () -> false, writer::writeHistoryFile);
+            return new SnapshotInfo(1, history, nowMillis, writer.end(), writer.sequences());
         }
     }
 }

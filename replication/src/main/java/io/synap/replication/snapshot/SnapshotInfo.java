@@ -13,6 +13,10 @@ import java.nio.file.Path;
 public record SnapshotInfo(
         long number, ReplicationHistoryId history, long takenMillis, long bytes, ShardSequenceVector sequences) {
     public String fileName() {
+        return fileNameOf(number);
+    }
+
+    static String fileNameOf(long number) {
         return "snapshot-%016d.snapshot".formatted(number);
     }
 

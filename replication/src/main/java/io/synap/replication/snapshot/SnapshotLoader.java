@@ -38,11 +38,16 @@ public final class SnapshotLoader {
             throws IOException {
         try (FileIoBuffer buffer = SnapshotReader.newBuffer()) {
             for (int i = nextShard.getAndIncrement(); i < HashSlots.SHARDS; i = nextShard.getAndIncrement()) {
-                int shard = i;
-                reader.readShard(shard, buffer, (address, length) -> machine.restoreItems(shard, address, length));
-                machine.completeRestore(shard, reader.info().sequences().get(shard), reader.time(shard));
+                loadShard(reader, machine, i, buffer);
             }
         }
+    }
+
+    /** Loads one empty shard. */
+    public static void loadShard(SnapshotReader reader, StateMachine machine, int shard, FileIoBuffer buffer)
+            throws IOException {
+        reader.readShard(shard, buffer, (address, length) -> machine.restoreItems(shard, address, length));
+        machine.completeRestore(shard, reader.info().sequences().get(shard), reader.time(shard));
     }
 
     private static void await(Future<?> load) throws IOException {

@@ -40,7 +40,7 @@ public final class RequiredHistoryFileList {
         return fileIds;
     }
 
-    static void write(FileStore files, Path directory, List<HistoryFileId> fileIds) throws IOException {
+    public static void write(FileStore files, Path directory, List<HistoryFileId> fileIds) throws IOException {
         if (fileIds.isEmpty() && !files.exists(directory.resolve(NAME))) {
             return;
         }
