@@ -5,20 +5,28 @@ import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.JsonValueParser;
 import io.synap.client.tls.TlsFiles;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.text.FilePaths;
+import io.synap.protocol.text.Plural;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
+import io.synap.replication.backup.ClusterBackupReceiver;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SynapConfig;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import javax.net.ssl.SSLContext;
@@ -27,13 +35,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
  * Copies a data directory to a folder and verifies the copy. A running server first writes the backup inside its own
  * data folder, and this command copies it from there, so that a network client can never make the server write
- * elsewhere.
+ * elsewhere. With {@code --cluster}, it downloads the data of all shard groups instead.
  */
 @Command(
         name = "backup",
@@ -42,6 +51,8 @@ import picocli.CommandLine.Spec;
 final class BackupCommand implements Callable<Integer> {
     private static final int UNAUTHORIZED = 401;
     private static final int FORBIDDEN = 403;
+    private static final int NOT_FOUND = 404;
+    private static final Duration DOWNLOAD_IDLE_TIMEOUT = Duration.ofMinutes(2);
     private static final String SERVER_OPTION_HINT = "; name the server of this folder with --server HOST:PORT";
 
     @Mixin
@@ -50,12 +61,19 @@ final class BackupCommand implements Callable<Integer> {
     @Option(
             names = "--server",
             paramLabel = "HOST:PORT",
-            description = "The running server, on this machine. Default: $SYNAP_SERVER if there is no other option,"
+            description = "The running server; on this machine, except with --cluster."
+                    + " Default: $SYNAP_SERVER if there is no other option,"
                     + " then the one that the settings describe.")
     private Optional<String> server = Optional.empty();
 
     @Option(names = "--applied-only", description = ClusterRecoverCommand.APPLIED_ONLY_HELP)
     private boolean appliedOnly;
+
+    @Option(
+            names = "--cluster",
+            description =
+                    "Back up all shard groups over the network, through any member. It also works for a single server.")
+    private boolean wholeCluster;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -63,13 +81,14 @@ final class BackupCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FOLDER", description = "Where the backup goes; it must not exist, or be empty.")
     private Path target = FileSystems.getDefault().getPath("");
 
-    private record Response(int status, String body) {}
-
     @Override
     public Integer call() throws Exception {
         SynapConfig config = options.load();
         Path folder = config.persistence().dir().toAbsolutePath().normalize();
         Optional<String> explicitServer = server.or(this::serverFromEnvironment);
+        if (wholeCluster) {
+            return backUpCluster(config, explicitServer);
+        }
         boolean hasData = explicitServer.isEmpty() && DataDirectoryChecks.hasData(folder);
         boolean isInUse = hasData && DataDirectoryChecks.isInUse(folder);
         // Decide whether the user means this specific data folder. If so, the server on the port must be using it,
@@ -103,6 +122,55 @@ final class BackupCommand implements Callable<Integer> {
         return backUpFolder(folder);
     }
 
+    private int backUpCluster(SynapConfig config, Optional<String> explicitServer)
+            throws IOException, InterruptedException {
+        if (appliedOnly || spec.commandLine().getParseResult().hasMatchedOption("--data")) {
+            throw new ParameterException(
+                    spec.commandLine(), "--cluster asks running servers, so it excludes --data and --applied-only");
+        }
+        ServerAddress address;
+        Optional<List<BackupReport>> parts;
+        try {
+            address = explicitServer.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
+            parts = post(
+                    address,
+                    HttpRequest.newBuilder(address.http("/api/v1/cluster/backup"))
+                            .timeout(DOWNLOAD_IDLE_TIMEOUT),
+                    tlsFiles(config).context(),
+                    (_, body) -> new ClusterBackupReceiver(target)
+                            .receive(new BackupDownloadStream(body, DOWNLOAD_IDLE_TIMEOUT)));
+        } catch (IllegalArgumentException e) {
+            return FatalErrorReporter.print(
+                    spec.commandLine().getErr(), "synap: " + e.getMessage(), ServerExitCodes.USAGE);
+        }
+        if (parts.isEmpty()) {
+            throw new IOException("no server answers at " + address + "; name any member with --server");
+        }
+        return reportCluster(parts.get());
+    }
+
+    private int reportCluster(List<BackupReport> parts) {
+        boolean isComplete = parts.stream().allMatch(BackupReport::isComplete);
+        spec.commandLine()
+                .getOut()
+                .println("%s: %d shards of %s in %s, %d bytes, %s"
+                        .formatted(
+                                target.toAbsolutePath().normalize(),
+                                HashSlots.SHARDS,
+                                Plural.of(parts.size(), "group"),
+                                Plural.of(
+                                        parts.stream()
+                                                .mapToInt(BackupReport::files)
+                                                .sum(),
+                                        "file"),
+                                parts.stream().mapToLong(BackupReport::bytes).sum(),
+                                isComplete ? "verified" : "INCOMPLETE"));
+        parts.stream()
+                .flatMap(part -> part.warnings().stream())
+                .forEach(warning -> spec.commandLine().getErr().println(BackupReport.WARNING + warning));
+        return isComplete ? ServerExitCodes.OK : ServerExitCodes.FAILED;
+    }
+
     private static boolean usesDefaultDataFolder(SynapConfig config) {
         return config.persistence().dir().normalize().equals(Path.of("data"));
     }
@@ -120,13 +188,13 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the first address in {@code SYNAP_SERVER}. Returns empty if any option, such as {@code --data}, is given,
-     * because options take precedence.
+     * Returns the first address in {@code SYNAP_SERVER}. Returns empty if an option other than {@code --cluster} is
+     * given, because options take precedence.
      */
     private Optional<String> serverFromEnvironment() {
         String servers = System.getenv().getOrDefault("SYNAP_SERVER", "");
         boolean hasOptions =
-                !spec.commandLine().getParseResult().matchedOptions().isEmpty();
+                spec.commandLine().getParseResult().matchedOptions().size() > (wholeCluster ? 1 : 0);
         return servers.isBlank() || hasOptions ? Optional.empty() : Optional.of(servers.split(",", -1)[0].strip());
     }
 
@@ -159,14 +227,37 @@ final class BackupCommand implements Callable<Integer> {
      */
     private static Optional<Path> requestBackup(ServerAddress address, SSLContext tls, String name)
             throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name))
-                .POST(HttpRequest.BodyPublishers.noBody());
-        Response response;
+        return post(address, HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name)), tls, (_, body) -> {
+            // The message starts with the backup's path, which ends with the backup's name.
+            String message =
+                    JsonValueParser.parse(readText(body)).get("message").text();
+            message.lines()
+                    .filter(line -> line.startsWith(BackupReport.WARNING))
+                    .forEach(System.err::println);
+            return Path.of(message.substring(0, message.indexOf(name) + name.length()));
+        });
+    }
+
+    /** Sends a request, and passes a successful response to the reader. Returns empty if the connection is refused. */
+    private static <T> Optional<T> post(
+            ServerAddress address, HttpRequest.Builder request, SSLContext tls, CliHttpClient.BodyReader<T> reader)
+            throws IOException, InterruptedException {
+        HttpRequest.Builder authorized =
+                CliCredentials.of(System.getenv()).addTo(request.POST(HttpRequest.BodyPublishers.noBody()));
         try {
-            response = CliHttpClient.exchange(
-                    CliCredentials.of(System.getenv()).addTo(request),
-                    tls,
-                    (status, body) -> new Response(status, new String(body.readAllBytes(), StandardCharsets.UTF_8)));
+            return Optional.of(CliHttpClient.exchange(authorized, tls, (status, body) -> {
+                try {
+                    if (status != 200) {
+                        throw refusal(address, status, readText(body));
+                    }
+                    return reader.read(status, body);
+                } catch (IOException e) {
+                    // The server has answered, so the hints below do not apply.
+                    throw new UncheckedIOException(e);
+                }
+            }));
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
         } catch (ConnectException e) {
             return Optional.empty();
         } catch (SSLException e) {
@@ -181,18 +272,19 @@ final class BackupCommand implements Callable<Integer> {
                             + "); name its port for HTTP with --server HOST:PORT, with TLS https://HOST:PORT",
                     e);
         }
-        if (response.status() == UNAUTHORIZED
-                || (response.status() == FORBIDDEN && response.body().contains("NO_PERMISSION"))) {
-            throw new IOException("the server at " + address
+    }
+
+    private static String readText(InputStream body) throws IOException {
+        return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
+
+    private static IOException refusal(ServerAddress address, int status, String body) {
+        if (status == UNAUTHORIZED || (status == FORBIDDEN && body.contains("NO_PERMISSION"))) {
+            return new IOException("the server at " + address
                     + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY");
         }
-        if (response.status() != 200) {
-            throw new IOException("the server at " + address + " refused: " + response.body());
-        }
-        // The message starts with the backup's path, which ends with the backup's name.
-        String message = JsonValueParser.parse(response.body()).get("message").text();
-        message.lines().filter(line -> line.startsWith(BackupReport.WARNING)).forEach(System.err::println);
-        return Optional.of(Path.of(message.substring(0, message.indexOf(name) + name.length())));
+        return new IOException("the server at " + address + " refused: " + body
+                + (status == NOT_FOUND ? "; it or its leader may have an earlier version" : ""));
     }
 
     /**

@@ -1,9 +1,11 @@
 package io.synap.server.cli;
 
 import io.synap.replication.NodePersistence;
+import io.synap.replication.backup.ClusterBackup;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,6 +39,20 @@ final class DoctorCommand implements Callable<Integer> {
             System.out.println(directory + " is empty: nothing was stored there yet.");
             return ServerExitCodes.OK;
         }
+        FileStore files = new DiskFileStore();
+        if (!ClusterBackup.exists(files, directory)) {
+            return examine(directory);
+        }
+        ClusterBackup backup = ClusterBackup.read(files, directory);
+        int exitCode = ServerExitCodes.OK;
+        for (ClusterBackup.Part part : backup.parts()) {
+            System.out.println(backup.folderOf(part) + ":");
+            exitCode = Math.max(exitCode, examine(backup.folderOf(part)));
+        }
+        return exitCode;
+    }
+
+    private int examine(Path directory) throws IOException {
         DataDirectoryChecks.refuseUnrelatedFolder(directory);
         DataDirectoryDoctor doctor =
                 new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());

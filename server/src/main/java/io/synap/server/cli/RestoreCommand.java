@@ -2,15 +2,30 @@ package io.synap.server.cli;
 
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.BackupRestorer;
+import io.synap.replication.backup.ClusterBackup;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.raft.ClusterMember;
+import io.synap.server.cluster.backup.ClusterRestorer;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** Installs a backup as a data directory. */
 @Command(
@@ -18,6 +33,8 @@ import picocli.CommandLine.Parameters;
         description = "Verify a backup and install it as an empty data directory.",
         mixinStandardHelpOptions = true)
 final class RestoreCommand implements Callable<Integer> {
+    private static final Pattern MEMBER = Pattern.compile("[a-z0-9][a-z0-9-]*@[!-~]+:[0-9]{1,5}");
+
     @Mixin
     private ConfigCliOptions options = new ConfigCliOptions();
 
@@ -26,19 +43,74 @@ final class RestoreCommand implements Callable<Integer> {
             description = "Restore a backup that lacks data, such as history files, and list what is missing.")
     private boolean allowsIncomplete;
 
+    @Option(
+            names = "--nodes",
+            paramLabel = "NAME@HOST:PORT,...",
+            description = "For a cluster backup: the cluster.nodes of a restored shard group. Repeat it for the"
+                    + " groups 1, 2 and so on. Without it, this directory gets all shards.")
+    private List<String> nodes = new ArrayList<>();
+
+    @Option(names = "--group", paramLabel = "NUMBER", description = "With --nodes: the group of this directory.")
+    private Optional<Integer> group = Optional.empty();
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
     @Parameters(paramLabel = "BACKUP", description = "The backup's folder.")
     private Path backup = Path.of("");
 
     @Override
     public Integer call() throws Exception {
+        FileStore files = new DiskFileStore();
+        if (ClusterBackup.exists(files, backup)) {
+            ClusterRestorer restorer = new ClusterRestorer(files, ClusterBackup.read(files, backup), clusterTarget());
+            return BackupCommand.reportSuccess(
+                    restorer.restore(Clock.systemUTC(), new SecureRandom(), allowsIncomplete));
+        }
+        if (group.isPresent() || !nodes.isEmpty()) {
+            throw usageError("--group and --nodes need a folder that 'backup --cluster' has completed");
+        }
         DataDirectoryChecks.refuseUnrelatedFolder(backup);
         BackupReport report = BackupRestorer.restore(
                 backup,
                 options.load().persistence().dir(),
-                new DiskFileStore(),
+                files,
                 Clock.systemUTC(),
                 new SecureRandom(),
                 allowsIncomplete);
         return BackupCommand.reportSuccess(report);
+    }
+
+    private ClusterRestorer.Target clusterTarget() {
+        Path directory = options.load().persistence().dir();
+        if (group.isEmpty() && nodes.isEmpty()) {
+            return new ClusterRestorer.Target(directory, ShardGroupTopology.FIRST, List.of());
+        }
+        int number = group.orElse(0);
+        if (number < 1 || number > nodes.size()) {
+            throw usageError("give --nodes once for each group, and choose one of them with --group, counted from 1");
+        }
+        List<List<ClusterMember>> groups = new ArrayList<>();
+        Set<String> addresses = new HashSet<>();
+        for (String list : nodes) {
+            groups.add(Stream.of(list.split(",", -1)).map(this::parseMember).toList());
+            for (ClusterMember member : groups.getLast()) {
+                if (!addresses.add(member.address())) {
+                    throw usageError("--nodes: two members have the address " + member.address());
+                }
+            }
+        }
+        return new ClusterRestorer.Target(directory, number, groups);
+    }
+
+    private ClusterMember parseMember(String text) {
+        if (!MEMBER.matcher(text.strip()).matches()) {
+            throw usageError("--nodes: '" + text + "' is not NAME@HOST:PORT");
+        }
+        return ClusterMember.parse(text.strip());
+    }
+
+    private ParameterException usageError(String message) {
+        return new ParameterException(spec.commandLine(), message);
     }
 }

@@ -9,6 +9,7 @@ import io.synap.replication.backup.BackupReport;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
@@ -29,8 +30,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +52,9 @@ final class AdminOperations {
     private final CompletionEventPublisher completions;
     private final LiveSettings liveSettings;
 
+    /** Null if persistence is disabled. */
+    private final @Nullable BackupCoordinator clusterBackups;
+
     AdminOperations(
             NodeStorage storage,
             ExpirySweeper expirySweeper,
@@ -60,6 +66,8 @@ final class AdminOperations {
         this.storage = storage;
         this.expirySweeper = expirySweeper;
         this.shutdown = shutdown;
+        NodePersistence persistence = storage.persistence();
+        this.clusterBackups = persistence == null ? null : new BackupCoordinator(storage.node(), persistence);
     }
 
     /** Takes a snapshot. Fails if persistence is disabled. */
@@ -125,6 +133,10 @@ final class AdminOperations {
             }
         });
         return result;
+    }
+
+    <T> CompletionStage<T> sendClusterBackup(Function<BackupCoordinator.Writer, T> transport) {
+        return clusterBackups == null ? persistenceDisabledFailure() : clusterBackups.start(transport);
     }
 
     private BackupReport writeBackup(NodePersistence persistence, Path target) throws IOException {

@@ -8,6 +8,7 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
 import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.server.cluster.backup.BackupExportService;
 import io.synap.server.cluster.discovery.DiscoveryMaintenance;
 import io.synap.server.cluster.forwarding.MemberLinkMetrics;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
@@ -167,6 +168,8 @@ public final class ClusterWiring {
                 replication,
                 restart));
         shardGroupWiring.connect(membership.shardGroupRpcServer());
+        BackupExportService.registerHandlers(
+                membership.shardGroupRpcServer().rpcClient(), Objects.requireNonNull(storage.persistence()));
         telemetry.add(RebalanceCoordinator.start(
                 membership.shardGroupRpcServer().rpcClient(),
                 new ShardGroupAdmin(new ShardLeaderClientFactory(storage.node(), group)),

@@ -7,6 +7,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.discovery.PendingGroupRule;
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.replica.ReplicationAdmin;
@@ -77,6 +78,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -397,6 +399,11 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public CompletionStage<String> backup(String name, OperationRequester requester) {
         return operations.backup(name, requester).thenApply(AdminOperations::describe);
+    }
+
+    @Override
+    public <T> CompletionStage<T> sendClusterBackup(Function<BackupCoordinator.Writer, T> transport) {
+        return operations.sendClusterBackup(transport);
     }
 
     @Override

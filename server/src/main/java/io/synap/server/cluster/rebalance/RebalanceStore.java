@@ -10,8 +10,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 
 /** The last {@link Rebalance}, in a system record. Thread-safe; changes are serialized, and only the leader can make them. */
-final class RebalanceStore {
-    private static final String RECORD = "rebalance";
+public final class RebalanceStore {
+    public static final String RECORD = "rebalance";
 
     private final SystemRecordService records;
     private final ReentrantLock updateLock = new ReentrantLock();

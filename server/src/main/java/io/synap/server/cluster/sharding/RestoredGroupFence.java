@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * lost or down by an operator.
  */
 final class RestoredGroupFence {
-    private static final String RECORD = "placements";
+    static final String RECORD = "placements";
     private static final Logger LOG = LoggerFactory.getLogger(RestoredGroupFence.class);
 
     private final DataNode node;

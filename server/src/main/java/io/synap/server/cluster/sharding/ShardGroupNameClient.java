@@ -30,7 +30,7 @@ public final class ShardGroupNameClient {
      * The system record that marks this group as registered. A group never registers twice, because that would undo its
      * removal.
      */
-    private static final String REGISTERED_RECORD = "registered-group-name";
+    static final String REGISTERED_RECORD = "registered-group-name";
 
     private final RaftGroupClient raftClient;
     private final List<ClusterMember> firstGroup;

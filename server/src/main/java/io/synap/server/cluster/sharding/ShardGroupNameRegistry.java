@@ -45,7 +45,7 @@ public final class ShardGroupNameRegistry {
     /** A node that waits for its group to be formed. */
     private record WaitingNode(String group, ClusterMember member) {}
 
-    private static final String RECORD_PREFIX = "group-name/";
+    static final String RECORD_PREFIX = "group-name/";
     private static final int FOUNDER_COUNT = 3;
     private static final int WAITING_NODES_MAX = 1024;
     private static final long WAITING_NODE_TTL_NANOS = TimeUnit.SECONDS.toNanos(5);

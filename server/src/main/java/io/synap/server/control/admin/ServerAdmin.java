@@ -1,11 +1,13 @@
 package io.synap.server.control.admin;
 
+import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.core.security.OperationRequester;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** The administrative interface of the server, for commands and routes. Implementations are thread-safe. */
 public interface ServerAdmin {
@@ -47,6 +49,9 @@ public interface ServerAdmin {
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if the name cannot be a folder's name
      */
     CompletionStage<String> backup(String name, OperationRequester requester);
+
+    /** Starts a backup of all shard groups; see {@link BackupCoordinator#start}. */
+    <T> CompletionStage<T> sendClusterBackup(Function<BackupCoordinator.Writer, T> transport);
 
     /** The effective settings, each with name, value, source, live, default, allowed and description. */
     List<Map<String, Object>> settings();

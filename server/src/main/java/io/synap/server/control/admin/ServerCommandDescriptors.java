@@ -234,6 +234,10 @@ public final class ServerCommandDescriptors {
             .query(NAME)
             .returns(OPERATION_RESULT);
 
+    public static final CommandRoute CLUSTER_BACKUP_ROUTE = CommandRoute.post("/api/v1/cluster/backup")
+            .produces("application/octet-stream")
+            .withSummary("Download the data of all shard groups, in the format that 'synap backup --cluster' reads.");
+
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
     public static final CommandSpec COMMAND_COMMAND =
@@ -394,6 +398,11 @@ public final class ServerCommandDescriptors {
             .flagged(READONLY)
             .with(CommandTrait.RESPONDS_ASYNC)
             .route(BACKUP_ROUTE);
+    static final CommandSpec CLUSTER_BACKUP = httpOnlyCommand(
+                    Permission.ADMIN, "cluster.backup", "Sends a backup of all shard groups.")
+            .flagged(READONLY)
+            .with(CommandTrait.ON_LEADER)
+            .route(CLUSTER_BACKUP_ROUTE);
 
     private ServerCommandDescriptors() {}
 

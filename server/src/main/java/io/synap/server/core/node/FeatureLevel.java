@@ -69,7 +69,9 @@ public final class FeatureLevel {
     public static final int REMEMBERED_NO_OPS = 8;
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
-    private static final String RECORD_NAME = "feature-level";
+
+    /** The system record that stores the level. */
+    public static final String RECORD_NAME = "feature-level";
 
     private final SystemRecordService records;
 

@@ -22,6 +22,12 @@ import org.jspecify.annotations.Nullable;
  * lock of the record's shard and is read without a lock, so a reader can hold any other shard.
  */
 public final class SharedTopicTable {
+    /**
+     * The system record whose version is the version of the copies. Its value lists the tombstones as 64-bit integers,
+     * oldest first.
+     */
+    public static final String VERSION_RECORD = "topics";
+
     private static final String PREFIX = "topics/";
     private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.UTF_8);
 

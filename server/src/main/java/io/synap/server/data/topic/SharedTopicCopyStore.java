@@ -32,12 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedTopicCopyStore {
 
-    /**
-     * The system record whose version is the version of the copies. Its value lists the tombstones as 64-bit integers,
-     * oldest first.
-     */
-    private static final String VERSION_RECORD = "topics";
-
     private static final int TOMBSTONES_MAX = 4096;
 
     private static final int OVERHEAD_BYTES = 512;
@@ -82,7 +76,7 @@ final class SharedTopicCopyStore {
     }
 
     long version() {
-        SystemRecordState record = node.records().get(VERSION_RECORD);
+        SystemRecordState record = node.records().get(SharedTopicTable.VERSION_RECORD);
         return record == null ? 0 : record.version();
     }
 
@@ -96,7 +90,7 @@ final class SharedTopicCopyStore {
     }
 
     private byte[] encodedTombstones() {
-        SystemRecordState record = node.records().get(VERSION_RECORD);
+        SystemRecordState record = node.records().get(SharedTopicTable.VERSION_RECORD);
         return record == null ? new byte[0] : record.value().toArray();
     }
 
@@ -141,7 +135,8 @@ final class SharedTopicCopyStore {
         node.featureLevel().use(TopicRpcs.UPDATE_COPIES.featureLevel(), /* isMember= */ true);
         batch.clear();
         // The compare-and-set comes first, so a version mismatch prevents all other writes.
-        batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(removed), expectedVersion));
+        batch.add(new SystemRecordOperation.Put(
+                Bytes.utf8(SharedTopicTable.VERSION_RECORD), tombstonesAfter(removed), expectedVersion));
         for (SharedTopic topic : written) {
             batch.add(new SystemRecordOperation.Put(
                     SharedTopicTable.recordNameOf(topic.name()),

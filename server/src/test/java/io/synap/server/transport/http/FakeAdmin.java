@@ -2,6 +2,7 @@ package io.synap.server.transport.http;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.cluster.replica.StubReplicationAdmin;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** A minimal fake of the server's administrative interface. */
 final class FakeAdmin implements ServerAdmin {
@@ -57,6 +59,11 @@ final class FakeAdmin implements ServerAdmin {
     @Override
     public CompletionStage<Void> snapshotNow(OperationRequester requester) {
         return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public <T> CompletionStage<T> sendClusterBackup(Function<BackupCoordinator.Writer, T> transport) {
+        throw new SynapException(ErrorCode.NOT_SUPPORTED);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ResponseBodyStream;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.RequestHeaderReader;
 import java.nio.charset.StandardCharsets;
@@ -38,6 +39,7 @@ public final class SystemRoutes {
                 .add(ServerCommandDescriptors.METRICS_ROUTE, this::metrics)
                 .add(ServerCommandDescriptors.SNAPSHOT_ROUTE, this::snapshot)
                 .add(ServerCommandDescriptors.BACKUP_ROUTE, this::backup)
+                .add(ServerCommandDescriptors.CLUSTER_BACKUP_ROUTE, this::sendClusterBackup)
                 .add(ServerCommandDescriptors.PROFILE_ROUTE, ProfilerRoute::record);
     }
 
@@ -99,6 +101,15 @@ public final class SystemRoutes {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
         }
         runLongOperation(exchange, name, requester -> admin.backup(name, requester));
+    }
+
+    private void sendClusterBackup(HttpServerExchange exchange) {
+        Runnable setHeaders = () -> exchange.setContentType("application/octet-stream");
+        ResponseBodyStream body = new ResponseBodyStream(exchange, setHeaders, () -> false);
+        exchange.await(admin.sendClusterBackup(writer -> body.fill(writer::writeTo)), rest -> {
+            setHeaders.run();
+            exchange.out().raw(rest);
+        });
     }
 
     /**
