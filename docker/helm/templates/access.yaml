@@ -1,6 +1,6 @@
 {{- $name := include "synap.name" . -}}
 {{- if .Values.cluster.enabled -}}
-# Discovery lists the EndpointSlices of synap-members. RBAC cannot narrow a list by its label selector.
+# Discovery lists the EndpointSlices of {{ $name }}-members. RBAC cannot narrow a list by its label selector.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -114,7 +114,7 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
             - {name: SYNAP_GRID_RAFT_ADDRESS, value: '$(SYNAP_CLUSTER_NODE).$(POD_SUBDOMAIN):15700'}
-            - {name: SYNAP_GRID_KUBERNETES_SERVICE, value: $(POD_NAMESPACE)/synap-members}
+            - {name: SYNAP_GRID_KUBERNETES_SERVICE, value: $(POD_NAMESPACE)/{{ $name }}-members}
             {{- end }}
             {{- if $hasCertificate }}
             - {name: SYNAP_TLS_CERTIFICATE, value: /etc/synap/tls/tls.crt}
