@@ -42,7 +42,8 @@ public final class SentinelSubscriptionPolicy {
 
     /** Whether a SUBSCRIBE, PSUBSCRIBE or SSUBSCRIBE on a cluster member comes from a Sentinel client. */
     public static boolean matches(RespClientState client, RespArguments request) {
-        return client.isSentinelClient() || namesOnlyEvents(request) || isWildcardOfSentinelAccount(client, request);
+        return namesOnlyEvents(request)
+                || (isWildcard(request) && (client.isSentinelClient() || hasSentinelAccount(client)));
     }
 
     /** Most clients subscribe on a connection of its own, which sends no SENTINEL query. */
@@ -59,13 +60,14 @@ public final class SentinelSubscriptionPolicy {
         return hasEvent && !request.is(0, "SSUBSCRIBE");
     }
 
+    private static boolean isWildcard(RespArguments request) {
+        return request.count() == 2
+                && request.is(0, "PSUBSCRIBE")
+                && request.latin1Prefix(1, NAME_BYTES_MAX).equals("*");
+    }
+
     /** Lettuce 6 sends only {@code PSUBSCRIBE *}, so nothing but its grant distinguishes it from an application. */
-    private static boolean isWildcardOfSentinelAccount(RespClientState client, RespArguments request) {
-        if (request.count() != 2
-                || !request.is(0, "PSUBSCRIBE")
-                || !request.latin1Prefix(1, NAME_BYTES_MAX).equals("*")) {
-            return false;
-        }
+    private static boolean hasSentinelAccount(RespClientState client) {
         EffectivePermissions granted = client.identity().permissions().unguarded();
         return granted.allows(PermissionDomain.PUBSUB, Permission.READ, SWITCH_MASTER_BYTES)
                 && !granted.allowsAll(PermissionDomain.PUBSUB, Permission.READ);

@@ -102,7 +102,14 @@ final class ClientDiscoveryTest {
     @Test
     void resetEndsTheIdentification() throws IOException {
         try (RespClient client = connect(
-                follower, "SENTINEL MASTER mymaster", "RESET", "AUTH " + ThreeVoterCluster.KEY, "SUBSCRIBE news")) {
+                follower, "SENTINEL MASTER mymaster", "RESET", "AUTH " + ThreeVoterCluster.KEY, "PSUBSCRIBE *")) {
+            assertWildcardReceivesMessages(client);
+        }
+    }
+
+    @Test
+    void applicationChannelsAreDeliveredAfterAQuery() throws IOException {
+        try (RespClient client = connect(follower, "SENTINEL MASTER mymaster", "SUBSCRIBE news")) {
             assertThat(ask(leader, "PUBLISH news hello")).isNotEqualTo("0");
             assertThat(client.receive()).isEqualTo(List.of("message", "news", "hello"));
         }
@@ -118,6 +125,7 @@ final class ClientDiscoveryTest {
             assertThat(call(app, "PSUBSCRIBE *")).contains("NOPERM");
             assertThat(call(watcher, "SUBSCRIBE +switch-master orders")).contains("NOPERM");
             assertThat(call(watcher, "SENTINEL MASTER mymaster")).contains(HOST);
+            assertThat(call(watcher, "SUBSCRIBE orders")).contains("NOPERM");
         }
     }
 
@@ -160,6 +168,15 @@ final class ClientDiscoveryTest {
             assertThat(ask(follower, "CLUSTER NODES")).contains(" ::1:30380@");
             assertThat(otherClient.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
             assertThat(call(otherClient, "GET a")).contains("MOVED 15495 " + HOST + ":" + port(leader));
+        }
+    }
+
+    /** Unsubscribes afterwards, because another test counts the receivers. */
+    private void assertWildcardReceivesMessages(RespClient client) throws IOException {
+        assertThat(ask(leader, "PUBLISH news hello")).isNotEqualTo("0");
+        awaitEvent(client, "news, hello");
+        if (!call(client, "PUNSUBSCRIBE").contains("punsubscribe")) {
+            awaitEvent(client, "punsubscribe");
         }
     }
 
