@@ -69,8 +69,9 @@ public final class SentinelSubscriptionPolicy {
     /** Lettuce 6 sends only {@code PSUBSCRIBE *}, so nothing but its grant distinguishes it from an application. */
     private static boolean hasSentinelAccount(RespClientState client) {
         EffectivePermissions granted = client.identity().permissions().unguarded();
+        // Each grant that covers the pattern "*" also matches that name. allowsAll would miss the grant "**".
         return granted.allows(PermissionDomain.PUBSUB, Permission.READ, SWITCH_MASTER_BYTES)
-                && !granted.allowsAll(PermissionDomain.PUBSUB, Permission.READ);
+                && !granted.allows(PermissionDomain.PUBSUB, Permission.READ, new byte[] {'*'});
     }
 
     /**

@@ -116,6 +116,15 @@ final class ClientDiscoveryTest {
     }
 
     @Test
+    void everyGrantOnAllChannelsIsThatOfAnApplication() throws IOException {
+        assertThat(ask(leader, "ACL SETUSER wide on >a-long-password &** +@all -@dangerous"))
+                .isEqualTo("OK");
+        try (RespClient client = connect(leader, "AUTH wide a-long-password", "PSUBSCRIBE *")) {
+            assertWildcardReceivesMessages(client);
+        }
+    }
+
+    @Test
     void eventsNeedTheGrantOnSwitchMasterWhichCoversNothingElse() throws IOException {
         assertThat(ask(leader, "ACL SETUSER app on >a-long-password &app:* +@all -@dangerous"))
                 .isEqualTo("OK");
