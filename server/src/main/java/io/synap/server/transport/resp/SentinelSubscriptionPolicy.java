@@ -20,13 +20,15 @@ public final class SentinelSubscriptionPolicy {
     /** The channels of the events that members publish. */
     private static final Set<String> EVENTS = Set.of(SWITCH_MASTER, "+slave", "+sentinel", "+sdown", "-sdown");
 
-    /** The channels and patterns that node-redis and Lettuce request together with {@link #EVENTS}. */
+    /** The channels and patterns that node-redis, Lettuce, go-redis and rueidis request with {@link #EVENTS}. */
     private static final Set<String> ACCOMPANYING_NAMES = Set.of(
             "switch-master",
             "[-+]sdown",
             "[-+]odown",
             "-odown",
             "+slave-reconf-done",
+            "+replica-reconf-done",
+            "+reboot",
             "+convert-to-slave",
             "+elected-leader",
             "+reset-master",

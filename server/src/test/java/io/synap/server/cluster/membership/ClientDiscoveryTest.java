@@ -125,6 +125,15 @@ final class ClientDiscoveryTest {
     }
 
     @Test
+    void goRedisAndRueidisNeedOnlyTheGrantOnSwitchMaster() throws IOException {
+        for (String channels : List.of("+replica-reconf-done", "+sentinel +slave -sdown +sdown +reboot")) {
+            try (RespClient client = connect(leader, WATCHER_LOGIN)) {
+                assertThat(call(client, "SUBSCRIBE +switch-master " + channels)).startsWith("[subscribe");
+            }
+        }
+    }
+
+    @Test
     void eventsNeedTheGrantOnSwitchMasterWhichCoversNothingElse() throws IOException {
         assertThat(ask(leader, "ACL SETUSER app on >a-long-password &app:* +@all -@dangerous"))
                 .isEqualTo("OK");
