@@ -88,6 +88,10 @@ final class ClientDiscoveryTest {
                 assertThat(ask(leader, "PUBLISH " + channel + " private")).isEqualTo("1");
                 assertThat(application.receive()).isEqualTo(List.of("pmessage", "*", channel, "private"));
             }
+            try (RespClient forger = connect(leader)) {
+                assertThat(String.valueOf(forger.call("PUBLISH", "+switch-master", "mymaster a 1 private 2")))
+                        .contains("only the server");
+            }
 
             cluster.transferTo(third);
 

@@ -399,8 +399,8 @@ class ClusterTest {
             Eventually.untilAskingRarely(
                     () -> String.valueOf(members.call(other, "CLIENT", "LIST")).contains(" sub=1 "));
             assertThat(members.call(other, "PUBLISH", "+switch-master", "mymaster a 1 127.0.0.1 2"))
-                    .asString()
-                    .contains("only the server");
+                    .as("the receivers of a forged announcement")
+                    .hasToString("0");
             members.get(leader).kill();
             Eventually.untilAskingRarely(() -> pool.getCurrentHostMaster().getPort() != before);
             try (Jedis jedis = pool.getResource()) {
