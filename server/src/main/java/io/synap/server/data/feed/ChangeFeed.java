@@ -169,10 +169,7 @@ public final class ChangeFeed implements AutoCloseable {
         return isSharded()
                 && node.featureLevel().allows(level)
                 && topology.otherGroups().stream()
-                        .allMatch(group -> topology.supportsLevel(group, level)
-                                || topology.shardsOf(group) == 0
-                                || (topology.leader(group) == null
-                                        && topology.featureLevel(group) == ShardGroupTopology.UNREPORTED_LEVEL));
+                        .allMatch(group -> topology.maySupportLevel(group, level) || topology.shardsOf(group) == 0);
     }
 
     /** Whether this group has served these shards ever since a position; bit i is shard i. */
