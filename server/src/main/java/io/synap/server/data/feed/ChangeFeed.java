@@ -12,6 +12,7 @@ import io.synap.replication.log.OperationLog;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.util.List;
 import java.util.Objects;
@@ -64,6 +65,7 @@ public final class ChangeFeed implements AutoCloseable {
     private final AtomicInteger clusterReaderCount = new AtomicInteger();
     private final LongAdder sentChangeCounter = new LongAdder();
     private final LongAdder gapCounter = new LongAdder();
+    private final ClusterFeedSupportProbe supportProbe = new ClusterFeedSupportProbe();
 
     private volatile long pendingBytesMax;
     private volatile @Nullable ShardGroupRpcClient rpcClient;
@@ -147,6 +149,10 @@ public final class ChangeFeed implements AutoCloseable {
         client.registerHandler(
                 ChangeFeedRpcs.READ, new ChangeFeedRpcHandler(this, client, limits.catchUpsMax())::handle);
         rpcClient = client;
+        boolean isSpare = node.groups().scatterGather().equals(ScatterGather.NONE);
+        if (isSpare) {
+            var _ = client.tryRunInBackground(() -> supportProbe.run(client));
+        }
     }
 
     ShardGroupRpcClient rpcClient() {
@@ -168,6 +174,7 @@ public final class ChangeFeed implements AutoCloseable {
         // A group that has never responded counts as upgraded, so that its outage is an error and not a silent gap.
         return isSharded()
                 && node.featureLevel().allows(level)
+                && !supportProbe.isRefused()
                 && topology.otherGroups().stream()
                         .allMatch(group -> topology.maySupportLevel(group, level) || topology.shardsOf(group) == 0);
     }
