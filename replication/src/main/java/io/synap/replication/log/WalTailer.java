@@ -98,10 +98,15 @@ public final class WalTailer implements Closeable {
         return false;
     }
 
+    /** Whether the current record has further operations. */
+    public boolean isWithinRecord() {
+        return partIndex + 1 < currentPartCount;
+    }
+
     /** Lets a later tailer continue after the current record without a search. Does nothing within a record. */
     public void markResumePoint() {
         WalSegmentReader current = reader;
-        if (current != null && partIndex + 1 >= currentPartCount) {
+        if (current != null && !isWithinRecord()) {
             sparseIndex.addRecent(new WalPosition(segment, current.offset() + current.length()), readSequences);
         }
     }

@@ -219,7 +219,7 @@ public final class ChangeFeed implements AutoCloseable {
 
     /**
      * Reads one page after a position. If there is no change, it waits for the first one. A page can be short or even
-     * empty and still have a cursor. It can exceed the limit by the changes of one operation.
+     * empty and still have a cursor. It can exceed the limit by the changes of one atomic operation.
      *
      * @param waitMillis 0 to return at once
      * @return completes on the feed's thread; fails with CURSOR_EXPIRED if the position is no longer retained.

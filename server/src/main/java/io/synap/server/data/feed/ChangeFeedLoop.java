@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each iteration reads up to the end that the log had when the iteration started, so that all readers that reach the
  * end are at the same position. It first advances the shared tailer, and then reads a limited slice for each reader
- * that is catching up.
+ * that is catching up. A slice ends at the end of a log record, so that no page ends within an atomic operation.
  */
 final class ChangeFeedLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedLoop.class);
@@ -71,6 +71,8 @@ final class ChangeFeedLoop implements Runnable {
     private @Nullable OperationChangeDecoder decoder;
     private long idleSinceNanos;
     private boolean idle;
+    /** Whether a live reader has become full in the shared tailer's current record. */
+    private boolean hasFullReader;
 
     private volatile @Nullable Thread thread;
     private volatile boolean stopping;
@@ -228,7 +230,7 @@ final class ChangeFeedLoop implements Runnable {
         boolean atEnd = false;
         try {
             OperationChangeDecoder changeDecoder = refreshClockAndGetDecoder(tailer);
-            for (int i = 0; i < LIVE_OPERATIONS_MAX && !liveReaders.isEmpty() && !atEnd; i++) {
+            for (int i = 0; (i < LIVE_OPERATIONS_MAX || tailer.isWithinRecord()) && !liveReaders.isEmpty() && !atEnd; i++) {
                 if (tailer.next(end)) {
                     changeDecoder.beginOperation(tailer, /* cursors= */ true);
                     offerToLiveReaders(changeDecoder, tailer);
@@ -258,21 +260,24 @@ final class ChangeFeedLoop implements Runnable {
         if (changeDecoder.changesPlacement()) {
             liveReaders.removeIf(reader -> endsAtMigration(reader, tailer));
         }
-        boolean anyFull = false;
+        boolean isWithinRecord = tailer.isWithinRecord();
+        boolean anyMustStop = false;
         while (changeDecoder.next()) {
             for (ChangeFeedReader reader : changeDecoder.hasName()
                     ? liveReaders.candidates(changeDecoder.nameAddress(), changeDecoder.nameLength())
                     : liveReaders.all()) {
                 if (reader.offer(changeDecoder)) {
                     sentChangeCounter.increment();
-                    anyFull |= reader.isFull();
+                    hasFullReader |= reader.isFull();
+                    anyMustStop |= reader.mustStop(isWithinRecord);
                 }
             }
         }
-        if (anyFull) {
+        if (anyMustStop || (hasFullReader && !isWithinRecord)) {
+            hasFullReader = isWithinRecord;
             ShardSequenceVector position = tailer.consumedSequences();
             liveReaders.removeIf(reader -> {
-                if (reader.isFull()) {
+                if (reader.mustStop(isWithinRecord)) {
                     advanceAndFlush(reader, position);
                     pauseOrRequeue(reader);
                     return true;
@@ -373,9 +378,7 @@ final class ChangeFeedLoop implements Runnable {
         try {
             OperationChangeDecoder changeDecoder = refreshClockAndGetDecoder(tailer);
             long bytes = 0;
-            for (int i = 0;
-                    i < CATCH_UP_OPERATIONS_MAX && bytes < CATCH_UP_BYTES_MAX && !atEnd && !reader.isFull();
-                    i++) {
+            for (int i = 0; !atEnd && !endsSlice(reader, tailer, i, bytes); i++) {
                 if (tailer.next(end)) {
                     bytes += EncodedOperation.length(tailer.operationAddress());
                     changeDecoder.beginOperation(tailer, reader.wantsCursors());
@@ -417,6 +420,11 @@ final class ChangeFeedLoop implements Runnable {
             promoteToLive(reader);
         }
         return !atEnd;
+    }
+
+    private static boolean endsSlice(ChangeFeedReader reader, WalTailer tailer, int operations, long bytes) {
+        return reader.mustStop(tailer.isWithinRecord())
+                || (!tailer.isWithinRecord() && (operations >= CATCH_UP_OPERATIONS_MAX || bytes >= CATCH_UP_BYTES_MAX));
     }
 
     /**

@@ -13,8 +13,10 @@ import java.util.concurrent.TimeUnit;
 final class ChangeFeedPageReader extends ChangeFeedReader {
     /** The time limit of a search for matching changes. After it, a short page is returned. */
     private static final long SEARCH_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
-    /** Maximum size of a page, regardless of its limit. */
+    /** The size at which a page is full, regardless of its limit. */
     static final int BYTES_MAX = 4 << 20;
+    /** The further size that a full page accepts to complete an atomic operation. */
+    private static final int OVERSHOOT_BYTES_MAX = 1 << 20;
 
     private final ReplicationHistoryId history;
     /**
@@ -65,6 +67,12 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
     @Override
     boolean isFull() {
         return changes.size() >= limit || bytes >= BYTES_MAX;
+    }
+
+    /** A page exceeds its limit to complete an atomic operation. */
+    @Override
+    boolean mustStop(boolean isWithinRecord) {
+        return isWithinRecord ? bytes >= BYTES_MAX + OVERSHOOT_BYTES_MAX : isFull();
     }
 
     @Override

@@ -76,6 +76,11 @@ abstract class ChangeFeedReader extends ChangeFeedReaderIndex.Entry {
     /** Whether the reader has no capacity for more changes. */
     abstract boolean isFull();
 
+    /** Whether the reader must stop after the current operation, which may be followed by others of its log record. */
+    boolean mustStop(boolean isWithinRecord) {
+        return isFull();
+    }
+
     /** Delivers the changes of a slice. The position is already after them. */
     abstract void flush();
 

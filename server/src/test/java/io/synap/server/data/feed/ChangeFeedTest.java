@@ -234,6 +234,24 @@ final class ChangeFeedTest {
     }
 
     @Test
+    void pageExceedsItsLimitToCompleteAnAtomicOperation() throws IOException {
+        try (ChangeFeedFixture node = open()) {
+            node.set("{a}old", "v");
+            ChangeFeedPosition start = node.feed.latestPosition();
+            CompletableFuture<ChangeFeedPage> live = node.feed.read(start, ChangeFeedFixture.EVERYTHING, 1, 20_000);
+            // The long poll has reached the end of the log when a later read has.
+            assertThat(node.page(start, ChangeFeedFixture.EVERYTHING, 1, 0).changes())
+                    .isEmpty();
+            rename(node, "{a}old", "{a}new");
+            node.end();
+            node.set("{a}later", "v");
+            for (ChangeFeedPage page : List.of(live.join(), node.page(start, ChangeFeedFixture.EVERYTHING, 1, 0))) {
+                assertThat(told(page.changes())).containsExactly("set {a}new<-{a}old=v", "renamed {a}old->{a}new");
+            }
+        }
+    }
+
+    @Test
     void longPollWaitsForAMatchingChange() throws IOException {
         try (ChangeFeedFixture node = open()) {
             CompletableFuture<ChangeFeedPage> page = node.feed.read(
