@@ -8,6 +8,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.cluster.backup.ClusterRestorer;
 import io.synap.server.core.topology.ShardGroupTopology;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,6 +55,11 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(names = "--group", paramLabel = "NUMBER", description = "With --nodes: the group of this directory.")
     private Optional<Integer> group = Optional.empty();
 
+    @Option(
+            names = "--all-groups",
+            description = "With --nodes: restore each group into its own subdirectory, group-1, group-2 and so on.")
+    private boolean restoresAllGroups;
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -63,12 +70,11 @@ final class RestoreCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         FileStore files = new DiskFileStore();
         if (ClusterBackup.exists(files, backup)) {
-            ClusterRestorer restorer = new ClusterRestorer(files, ClusterBackup.read(files, backup), clusterTarget());
-            return BackupCommand.reportSuccess(
-                    restorer.restore(Clock.systemUTC(), new SecureRandom(), allowsIncomplete));
+            restoreCluster(files, ClusterBackup.read(files, backup));
+            return ServerExitCodes.OK;
         }
-        if (group.isPresent() || !nodes.isEmpty()) {
-            throw usageError("--group and --nodes need a folder that 'backup --cluster' has completed");
+        if (hasGroupOptions()) {
+            throw usageError("--group, --all-groups and --nodes need a folder that 'backup --cluster' has completed");
         }
         DataDirectoryChecks.refuseUnrelatedFolder(backup);
         BackupReport report = BackupRestorer.restore(
@@ -81,15 +87,43 @@ final class RestoreCommand implements Callable<Integer> {
         return BackupCommand.reportSuccess(report);
     }
 
-    private ClusterRestorer.Target clusterTarget() {
+    private boolean hasGroupOptions() {
+        return group.isPresent() || restoresAllGroups || !nodes.isEmpty();
+    }
+
+    private void restoreCluster(FileStore files, ClusterBackup source) throws IOException {
+        for (ClusterRestorer.Target target : clusterTargets()) {
+            try {
+                var _ = BackupCommand.reportSuccess(new ClusterRestorer(files, source, target)
+                        .restore(Clock.systemUTC(), new SecureRandom(), allowsIncomplete));
+            } catch (IOException e) {
+                if (restoresAllGroups && target.group() > ShardGroupTopology.FIRST) {
+                    spec.commandLine()
+                            .getErr()
+                            .println("synap: group " + target.group() + " has failed. Restore the remaining groups with"
+                                    + " --group, or delete the restored ones before you repeat the command.");
+                }
+                throw e;
+            }
+        }
+    }
+
+    private List<ClusterRestorer.Target> clusterTargets() {
         Path directory = options.load().persistence().dir();
-        if (group.isEmpty() && nodes.isEmpty()) {
-            return new ClusterRestorer.Target(directory, ShardGroupTopology.FIRST, List.of());
+        List<List<ClusterMember>> groups = parseGroups();
+        int number = group.orElse(ShardGroupTopology.FIRST);
+        if (hasGroupOptions() && (group.isPresent() == restoresAllGroups || number < 1 || number > groups.size())) {
+            throw usageError("give --nodes once for each group, and either --all-groups or --group, counted from 1");
         }
-        int number = group.orElse(0);
-        if (number < 1 || number > nodes.size()) {
-            throw usageError("give --nodes once for each group, and choose one of them with --group, counted from 1");
+        if (!restoresAllGroups) {
+            return List.of(new ClusterRestorer.Target(directory, number, groups));
         }
+        return IntStream.rangeClosed(1, groups.size())
+                .mapToObj(each -> new ClusterRestorer.Target(directory.resolve("group-" + each), each, groups))
+                .toList();
+    }
+
+    private List<List<ClusterMember>> parseGroups() {
         List<List<ClusterMember>> groups = new ArrayList<>();
         Set<String> addresses = new HashSet<>();
         for (String list : nodes) {
@@ -100,7 +134,7 @@ final class RestoreCommand implements Callable<Integer> {
                 }
             }
         }
-        return new ClusterRestorer.Target(directory, number, groups);
+        return groups;
     }
 
     private ClusterMember parseMember(String text) {

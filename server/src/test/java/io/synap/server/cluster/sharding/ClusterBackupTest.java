@@ -157,14 +157,13 @@ final class ClusterBackupTest {
     }
 
     private void restoreInto(ShardGroupCluster copy) throws IOException {
-        for (int group = 1; group <= 2; group++) {
-            assertThat(restore(
-                            "copy/group" + group,
-                            "--group=" + group,
-                            "--nodes=" + copy.nodeEntry(1),
-                            "--nodes=" + copy.nodeEntry(2)))
-                    .isEqualTo("0 ");
-        }
+        String first = "--nodes=" + copy.nodeEntry(1);
+        String second = "--nodes=" + copy.nodeEntry(2);
+        // Groups that are restored by different commands form one cluster.
+        assertThat(restore("copy/group1", "--group=1", first, second)).isEqualTo("0 ");
+        assertThat(restore("all", "--all-groups", first, second)).isEqualTo("0 ");
+        assertThat(folder.resolve("all/group-1/MANIFEST")).exists();
+        Files.move(folder.resolve("all/group-2"), folder.resolve("copy/group2"));
         copy.startFirst(2);
         copy.awaitKnown(2);
         Eventually.until(() ->
@@ -302,6 +301,7 @@ final class ClusterBackupTest {
         assertThat(restore("salvaged", "--allow-incomplete")).isEqualTo("0 ");
         assertThat(restore("salvaged", "--allow-incomplete")).contains("is not empty");
         assertThat(restore("other", "--group=2", "--nodes=n1@127.0.0.1:1")).contains("once for each group");
+        assertThat(restore("other", "--nodes=n1@127.0.0.1:1")).contains("either --all-groups or --group");
         assertThat(restore("other", "--group=1", "--nodes=127.0.0.1:1")).contains("is not NAME@HOST:PORT");
         assertThat(restore("other", "--group=1", "--nodes=n1@127.0.0.1:1", "--nodes=m1@127.0.0.1:2"))
                 .contains("only 1 shard group");
