@@ -35,7 +35,8 @@ import picocli.CommandLine.Spec;
         description = "Verify a backup and install it as an empty data directory.",
         mixinStandardHelpOptions = true)
 final class RestoreCommand implements Callable<Integer> {
-    private static final Pattern MEMBER = Pattern.compile("[a-z0-9][a-z0-9-]*@[!-~]+:[0-9]{1,5}");
+    private static final Pattern MEMBER = Pattern.compile("[a-z0-9][a-z0-9-]*@[!-~&&[^@]]+:[0-9]{1,5}");
+    private static final int PORT_MAX = 65_535;
 
     @Mixin
     private ConfigCliOptions options = new ConfigCliOptions();
@@ -128,7 +129,11 @@ final class RestoreCommand implements Callable<Integer> {
         Set<String> addresses = new HashSet<>();
         for (String list : nodes) {
             groups.add(Stream.of(list.split(",", -1)).map(this::parseMember).toList());
+            Set<String> names = new HashSet<>();
             for (ClusterMember member : groups.getLast()) {
+                if (!names.add(member.name())) {
+                    throw usageError("--nodes: two members of a group have the name " + member.name());
+                }
                 if (!addresses.add(member.address())) {
                     throw usageError("--nodes: two members have the address " + member.address());
                 }
@@ -138,7 +143,8 @@ final class RestoreCommand implements Callable<Integer> {
     }
 
     private ClusterMember parseMember(String text) {
-        if (!MEMBER.matcher(text.strip()).matches()) {
+        if (!MEMBER.matcher(text.strip()).matches()
+                || ClusterMember.parse(text.strip()).port() > PORT_MAX) {
             throw usageError("--nodes: '" + text + "' is not NAME@HOST:PORT");
         }
         return ClusterMember.parse(text.strip());

@@ -302,6 +302,11 @@ final class ClusterBackupTest {
         assertThat(restore("salvaged", "--allow-incomplete")).contains("is not empty");
         assertThat(restore("other", "--group=2", "--nodes=n1@127.0.0.1:1")).contains("once for each group");
         assertThat(restore("other", "--nodes=n1@127.0.0.1:1")).contains("either --all-groups or --group");
+        assertThat(restore("other", "--group=1", "--nodes=n1@127.0.0.1:1,n1@127.0.0.1:2"))
+                .contains("have the name n1");
+        for (String list : List.of("n1@127.0.0.1:75700", "n1@127.0.0.1:1;n2@127.0.0.1:2")) {
+            assertThat(restore("other", "--group=1", "--nodes=" + list)).contains("is not NAME@HOST:PORT");
+        }
         assertThat(restore("other", "--group=1", "--nodes=127.0.0.1:1")).contains("is not NAME@HOST:PORT");
         assertThat(restore("other", "--group=1", "--nodes=n1@127.0.0.1:1", "--nodes=m1@127.0.0.1:2"))
                 .contains("only 1 shard group");
