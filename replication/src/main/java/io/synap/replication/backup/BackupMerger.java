@@ -110,11 +110,11 @@ public final class BackupMerger {
     private void verify(Part part) throws IOException {
         Path folder = backup.folderOf(part);
         if (!files.exists(folder)) {
-            throw new IOException(folder + " is missing, so the backup lacks shard group " + part.group());
+            throw new IOException(backup.describeMissing(part));
         }
         RepairPlan content = job.verifyAndInheritGaps(folder);
         if (!content.keptSequences().equals(part.sequences())) {
-            job.markIncomplete(folder + " has changed, or is a part of another backup");
+            job.markIncomplete(backup.describeChanged(part));
         }
         contents.put(part, content);
     }

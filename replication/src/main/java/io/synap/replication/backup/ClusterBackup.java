@@ -59,6 +59,16 @@ public record ClusterBackup(Path folder, String id, List<Part> parts) {
         ChecksummedTextFile.write(files, folder, NAME, text.toString());
     }
 
+    /** Describes a part whose folder does not exist. */
+    public String describeMissing(Part part) {
+        return folderOf(part) + " is missing, so the backup lacks shard group " + part.group();
+    }
+
+    /** Describes a part whose log does not end at its {@link Part#sequences}. */
+    public String describeChanged(Part part) {
+        return folderOf(part) + " has changed, or is a part of another backup";
+    }
+
     public Path folderOf(Part part) {
         return folder.resolve(PART_PREFIX + part.group());
     }

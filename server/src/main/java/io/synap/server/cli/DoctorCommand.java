@@ -41,18 +41,31 @@ final class DoctorCommand implements Callable<Integer> {
         }
         FileStore files = new DiskFileStore();
         if (!ClusterBackup.exists(files, directory)) {
-            return examine(directory);
+            return exitCodeOf(examine(directory));
         }
         ClusterBackup backup = ClusterBackup.read(files, directory);
         int exitCode = ServerExitCodes.OK;
         for (ClusterBackup.Part part : backup.parts()) {
             System.out.println(backup.folderOf(part) + ":");
-            exitCode = Math.max(exitCode, examine(backup.folderOf(part)));
+            exitCode = Math.max(exitCode, examinePart(backup, part));
         }
         return exitCode;
     }
 
-    private int examine(Path directory) throws IOException {
+    private int examinePart(ClusterBackup backup, ClusterBackup.Part part) throws IOException {
+        if (!Files.exists(backup.folderOf(part))) {
+            System.out.println("PARTIAL " + backup.describeMissing(part));
+            return ServerExitCodes.DAMAGED;
+        }
+        IntegrityReport report = examine(backup.folderOf(part));
+        if (!report.plan().keptSequences().equals(part.sequences())) {
+            System.out.println("PARTIAL " + backup.describeChanged(part));
+            return ServerExitCodes.DAMAGED;
+        }
+        return exitCodeOf(report);
+    }
+
+    private IntegrityReport examine(Path directory) throws IOException {
         DataDirectoryChecks.refuseUnrelatedFolder(directory);
         DataDirectoryDoctor doctor =
                 new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
@@ -65,6 +78,10 @@ final class DoctorCommand implements Callable<Integer> {
         if (repair && report.isRepairable()) {
             System.out.println(report.lacksHistory() ? "repaired, except for the LOSS." : "repaired.");
         }
+        return report;
+    }
+
+    private int exitCodeOf(IntegrityReport report) {
         // Missing history files, and gaps in an otherwise intact directory, count as damage even after a repair.
         boolean lacksData = report.lacksHistory() || (!report.gaps().isEmpty() && !report.isDamaged());
         return lacksData || (report.isRepairable() && !repair) ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;

@@ -312,8 +312,10 @@ final class ClusterBackupTest {
                 .contains("only 1 shard group");
         Files.move(folder.resolve("backup/group-1"), folder.resolve("aside"));
         assertThat(restore("other")).contains("lacks shard group 1");
+        assertThat(synap("doctor", "--data", path("backup"))).isEqualTo("65 ");
         Files.move(folder.resolve("empty/group-1"), folder.resolve("backup/group-1"));
         assertThat(restore("other")).contains("a part of another backup");
+        assertThat(synap("doctor", "--data", path("backup"))).isEqualTo("65 ");
     }
 
     @Test
