@@ -206,11 +206,14 @@ final class BackupCommand implements Callable<Integer> {
 
     /**
      * Returns the client's TLS files. If the settings enable TLS, the server's own certificate is trusted; otherwise
-     * {@code SYNAP_CACERT} applies, as in other commands.
+     * {@code SYNAP_CACERT} applies, as in other commands. With {@code --cluster} that variable takes precedence, because
+     * another member has another certificate.
      */
-    private static TlsFiles tlsFiles(SynapConfig config) {
+    private TlsFiles tlsFiles(SynapConfig config) {
+        Optional<Path> authorities = pathFromEnvironment("SYNAP_CACERT");
+        boolean trustsOwnCertificate = config.tls().http() && !(wholeCluster && authorities.isPresent());
         return new TlsFiles(
-                config.tls().http() ? Optional.of(config.tls().certificate()) : pathFromEnvironment("SYNAP_CACERT"),
+                trustsOwnCertificate ? Optional.of(config.tls().certificate()) : authorities,
                 pathFromEnvironment("SYNAP_CERT")
                         .flatMap(certificate -> pathFromEnvironment("SYNAP_CERT_KEY")
                                 .map(key -> new TlsFiles.Identity(certificate, key))));
