@@ -40,6 +40,10 @@ public final class CommonCommandFields {
             FieldSchema.type("Page", PAGE_LIMIT, NEXT_CURSOR.optional(), TOTAL.optional());
     public static final Field PAGE_METADATA = field("metadata", PAGE, "The position of this page.");
 
+    public static final Field MISSING_GROUPS = Field.array(
+                    "missing_groups", JsonType.INTEGER, "The shard groups that a partial result does not fully cover.")
+            .optional();
+
     private CommonCommandFields() {}
 
     /** The result of a list: {@code data} and {@code metadata}. */

@@ -3,24 +3,29 @@ package io.synap.server.core.dispatch;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Executes the commands that span shard groups and need not be atomic. Each group runs the ordinary handler on its
  * part, as a {@link RemoteCommand}, and the results are merged here. Confined to one event loop, except where noted.
  *
- * <p>If a group has a lower feature level, a split command fails with CROSS_SLOT, and statistics cover this group.
+ * <p>If a group has a lower feature level, a split command fails with CROSS_SLOT, and statistics omit that group.
  */
 public final class CommandScatter {
     /**
@@ -40,7 +45,13 @@ public final class CommandScatter {
             "hyperloglog.stats",
             "geospatial.stats");
 
-    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+    /** A scan of more keys may exceed the timeout of an RPC, so it runs in the client's request and covers one group. */
+    private static final long SCANNED_KEYS_MAX = 5_000_000;
+
+    /** How long statistics wait for a cutover, which cannot end while one of its groups is down. */
+    private static final Duration CUTOVER_WAIT = Duration.ofSeconds(2);
+
+    private static final Executor RETRY_DELAY = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
     private final CommandExecutor executor;
     private final DataNode node;
@@ -85,14 +96,31 @@ public final class CommandScatter {
     }
 
     private void sum(CommandCall call, String route, CommandHandler handler) {
-        if (node.groups().servesAll() || !scattersHere(call, -1L)) {
+        if (node.groups().servesAll() || call.isRemoteCommand() || !canSum() || !scattersHere(call, /* shards= */ 0)) {
             handler.handle(call);
             return;
         }
         RemoteCommand command = RemoteCommand.of(executor.currentReply(), route, Arguments.none());
         call.await(
-                node.groups().scatterGather().start(_ -> withRatios(sumWithRetry(command))),
+                sumWithRetry(command, node.scheduler().deadline(CUTOVER_WAIT)),
                 result -> RemoteCommandClient.write(call.out(), result));
+    }
+
+    /** Whether this group can contribute its statistics by RPC. */
+    private boolean canSum() {
+        LeaderTracker leader = node.leaderTracker();
+        return leader != null
+                && (!node.isNonLeaderMember() || leader.hasLeaderContact())
+                && node.groups().supportsLevel(node.groups().ownGroup(), FeatureLevel.REMOTE_COMMANDS)
+                && (executor.currentReply().commandName().equals("kv.stats")
+                        || executor.access().keys().keyCount() <= SCANNED_KEYS_MAX);
+    }
+
+    /** The groups that the handler of a statistics command must report as missing; none if its result is summed. */
+    public static List<Integer> missingFromLocalResult(CommandCall call, ShardGroupTopology topology) {
+        return topology.otherGroups().stream()
+                .filter(group -> !call.isRemoteCommand() && topology.shardsOf(group) != 0)
+                .toList();
     }
 
     /** @throws LeaderRequiredException if the leader of this group has to decide */
@@ -106,33 +134,29 @@ public final class CommandScatter {
         return client.isSupportedFor(shards);
     }
 
-    /** Starts again if a shard migrates meanwhile, so that each shard is counted once. Thread-safe, and blocks. */
-    private Value sumWithRetry(RemoteCommand command) throws InterruptedException {
-        Deadline deadline = node.scheduler().deadline(Duration.ofMillis(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
-        do {
-            try {
-                return sumOnce(command);
-            } catch (SynapException e) {
-                if (e.code() != ErrorCode.CROSS_SLOT) {
-                    throw e;
-                }
-            }
-            node.scheduler().sleep(RETRY_DELAY);
-        } while (!deadline.isExpired());
-        throw new SynapException(ErrorCode.SHARD_MOVING);
-    }
-
-    private Value sumOnce(RemoteCommand command) throws InterruptedException {
+    /** Until the deadline, starts again if a shard migrates meanwhile, so that each is counted once. Thread-safe. */
+    private CompletableFuture<Value> sumWithRetry(RemoteCommand command, Deadline deadline) {
+        boolean isLastAttempt = deadline.isExpired();
         Map<Integer, Long> shardsByGroup = new TreeMap<>();
+        // Even without shards, this group supplies the fields of the result.
+        shardsByGroup.put(node.groups().ownGroup(), 0L);
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             shardsByGroup.merge(node.groups().owner(shard), 1L << shard, Long::sum);
         }
-        Value sum = Value.nothing();
-        for (long shards : shardsByGroup.values()) {
-            byte[] result = client.execute(Long.numberOfTrailingZeros(shards), command.withServedShards(shards));
-            sum = add(sum, RemoteCommandClient.decode(result));
-        }
-        return sum;
+        CompletableFuture<PartialGather<byte[]>> parts = PartialGather.start(
+                node.groups(),
+                shardsByGroup.keySet(),
+                CommandRpcs.EXECUTE,
+                group -> isLastAttempt ? command : command.withServedShards(shardsByGroup.getOrDefault(group, 0L)),
+                code -> code == ErrorCode.CROSS_SLOT);
+        return parts.thenApply(CommandScatter::mergeStatistics)
+                .exceptionallyComposeAsync(
+                        failure -> !isLastAttempt
+                                        && failure.getCause() instanceof SynapException e
+                                        && e.code() == ErrorCode.CROSS_SLOT
+                                ? sumWithRetry(command, deadline)
+                                : CompletableFuture.<Value>failedFuture(failure),
+                        RETRY_DELAY);
     }
 
     /** Adds the integers of two results, field by field. Other fields keep their first value. */
@@ -148,8 +172,11 @@ public final class CommandScatter {
         return left.isNull() ? right : left;
     }
 
-    /** Recomputes the fields of statistics that are not sums. */
-    private static Value withRatios(Value sum) {
+    /** Adds the statistics of the groups, and recomputes the fields that are not sums. */
+    private static Value mergeStatistics(PartialGather<byte[]> parts) {
+        Value sum = parts.responses().values().stream()
+                .map(RemoteCommandClient::decode)
+                .reduce(Value.nothing(), CommandScatter::add);
         Map<String, Value> fields = new LinkedHashMap<>(sum.members());
         fields.computeIfPresent("hit_rate", (_, _) -> {
             long hits = sum.get("operations").get("hits").integer();
@@ -160,6 +187,11 @@ public final class CommandScatter {
                 (_, _) -> ratio(
                         sum.get("total_members").integer(),
                         sum.get("total_keys").integer()));
+        if (!parts.missingGroups().isEmpty()) {
+            List<Value> missing =
+                    parts.missingGroups().stream().<Value>map(Value.Whole::new).toList();
+            fields.put(CommonCommandFields.MISSING_GROUPS.name(), new Value.Sequence(missing));
+        }
         return new Value.Structure(fields);
     }
 

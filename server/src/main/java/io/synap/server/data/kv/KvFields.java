@@ -196,7 +196,8 @@ final class KvFields {
             integer("expiring_keys", "The number of keys with a TTL."),
             integer("total_memory_bytes", "The memory of all keys and values."),
             field("operations", OPERATION_COUNTS, "The command counts since the server started."),
-            number("hit_rate", "The share of hits among the reads, from 0 to 1."));
+            number("hit_rate", "The share of hits among the reads, from 0 to 1."),
+            CommonCommandFields.MISSING_GROUPS);
 
     private KvFields() {}
 }

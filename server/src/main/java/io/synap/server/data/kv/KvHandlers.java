@@ -71,7 +71,7 @@ final class KvHandlers {
                 .add(KeyDescriptors.DBSIZE, this::dbSize)
                 .add(KeyDescriptors.FLUSHDB, this::flush)
                 .add(KeyDescriptors.FLUSHALL, this::flush)
-                .add(KeyDescriptors.STATS, call -> replies.writeStatistics(call.out()));
+                .add(KeyDescriptors.STATS, call -> replies.writeStatistics(call));
     }
 
     /**

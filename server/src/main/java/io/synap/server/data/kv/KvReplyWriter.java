@@ -8,12 +8,15 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandScatter;
+import io.synap.server.core.dispatch.PartialGather;
 import io.synap.server.core.node.KeyCounts;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;
 import io.synap.server.data.kv.KvService.MoveResult;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -286,7 +289,8 @@ public final class KvReplyWriter {
         return adapter.access().keys().keyCount();
     }
 
-    void writeStatistics(ResultEncoder out) {
+    void writeStatistics(CommandCall call) {
+        ResultEncoder out = call.out();
         ServerAdmin.KvCounts counts = admin.kvCounts();
         long reads = counts.hits() + counts.misses();
         out.beginObject()
@@ -310,7 +314,9 @@ public final class KvReplyWriter {
                 .number(counts.misses())
                 .endObject()
                 .name("hit_rate")
-                .fraction(reads == 0 ? 0 : (double) counts.hits() / reads)
-                .endObject();
+                .fraction(reads == 0 ? 0 : (double) counts.hits() / reads);
+        List<Integer> missingGroups =
+                CommandScatter.missingFromLocalResult(call, adapter.access().groups());
+        PartialGather.writeMissing(out, missingGroups).endObject();
     }
 }

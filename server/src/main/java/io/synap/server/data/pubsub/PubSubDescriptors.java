@@ -1,6 +1,7 @@
 package io.synap.server.data.pubsub;
 
 import static io.synap.protocol.command.CommonCommandFields.ENCODING;
+import static io.synap.protocol.command.CommonCommandFields.MISSING_GROUPS;
 import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
@@ -79,7 +80,7 @@ public final class PubSubDescriptors {
     static final CommandRoute CHANNELS_ROUTE = CommandRoute.get("/api/v1/channels")
             .withSummary("List channels with their subscription counts, excluding pattern subscriptions.")
             .query(optional(MATCH), CommonCommandFields.PAGING)
-            .returns(pageOf(CHANNEL_INFO, "The channels."));
+            .returns(pageOf(CHANNEL_INFO, "The channels."), MISSING_GROUPS);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.PUBSUB);
 
@@ -133,12 +134,12 @@ public final class PubSubDescriptors {
     static final CommandSpec TOPICS_COMMAND = ALL.declare(
                     Permission.READ, "pubsub.topics", "Lists the channels that have subscribers.")
             .takes(optional(MATCH, CommonCommandFields.LIMIT))
-            .returns(TOPICS, CommonCommandFields.COUNT)
+            .returns(TOPICS, CommonCommandFields.COUNT, MISSING_GROUPS)
             .route(CHANNELS_ROUTE)
             .route(CommandRoute.get("/pubsub/topics").compatible());
     static final CommandSpec INFO = ALL.declare(
                     Permission.READ, "pubsub.info", "Returns the number of subscribers of a channel.")
-            .returns(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."))
+            .returns(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."), MISSING_GROUPS)
             .onResource(ResourceKind.CHANNEL, TOPIC)
             .pathVariables(CHANNEL)
             .route(CommandRoute.get("/api/v1/channels/{channel}")
@@ -153,7 +154,8 @@ public final class PubSubDescriptors {
                     integer("total_wildcard_subscriptions", "The number of subscriptions with a pattern."),
                     integer("messages_published", "Messages published since the server started."),
                     integer("messages_delivered", "Messages delivered since the server started."),
-                    integer("slow_consumers", "How often a subscriber has read too slowly."))
+                    integer("slow_consumers", "How often a subscriber has read too slowly."),
+                    MISSING_GROUPS)
             .with(CommandTrait.ON_ALL_NAMES)
             .route(CommandRoute.get("/pubsub/stats").compatible());
 

@@ -11,6 +11,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.PartialGather;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -135,14 +136,22 @@ final class PubSubHandlers {
         return metadata;
     }
 
-    /** Responds when the other shard groups have reported, or at once if there are none. */
+    /**
+     * Responds when the other shard groups have reported, or at once if there are none.
+     *
+     * @param reply writes the result, and leaves its object open
+     */
     private void withOtherGroups(
             CommandCall call, Optional<ChannelPattern> filter, Consumer<SubscriptionReport> reply) {
         PubSubShardGroupBridge bridge = pubSub.activeBridge();
         if (bridge == null) {
             reply.accept(SubscriptionReport.EMPTY);
+            call.out().endObject();
         } else {
-            call.await(bridge.gatherReports(filter), reply);
+            call.await(bridge.gatherReports(filter), others -> {
+                reply.accept(others.sum());
+                PartialGather.writeMissing(call.out(), others.missingGroups()).endObject();
+            });
         }
     }
 
@@ -166,8 +175,7 @@ final class PubSubHandlers {
                 .name("messages_delivered")
                 .number(pubSub.deliveryCount() + others.delivered())
                 .name("slow_consumers")
-                .number(pubSub.slowConsumerCount() + others.slowConsumers())
-                .endObject();
+                .number(pubSub.slowConsumerCount() + others.slowConsumers());
     }
 
     /** Lists the names of channels with subscribers. */
@@ -181,7 +189,7 @@ final class PubSubHandlers {
         for (byte[] name : firstSorted(names, limit)) {
             out.text(BinaryNameEscaper.escape(name));
         }
-        out.endArray().name("count").number(names.size()).endObject();
+        out.endArray().name("count").number(names.size());
     }
 
     /** Lists channels like {@link #topics}, in pages and with the subscription count of each channel. */
@@ -208,7 +216,7 @@ final class PubSubHandlers {
         String next =
                 names.size() > limit ? Base64.getUrlEncoder().withoutPadding().encodeToString(page.getLast()) : null;
         ListPagination.metadata(out, limit).name("total").number(total);
-        out.name("cursor").any(next).endObject().endObject();
+        out.name("cursor").any(next).endObject();
     }
 
     /** Decodes a cursor, which is the last channel name of the previous page. */
@@ -249,11 +257,6 @@ final class PubSubHandlers {
         Glob glob = match == null ? null : new Glob(pattern);
         ResourceAccessFilter allowed = call.accessFilter();
         withOtherGroups(call, Optional.of(ChannelPattern.glob(pattern)), others -> {
-            if (others.omittedChannels() > 0) {
-                throw new SynapException(
-                        ErrorCode.REPLY_TOO_LARGE,
-                        "the groups of the cluster have too many channels for one list; narrow it with 'match'");
-            }
             List<byte[]> names = pubSub.channels(glob, /* sharded= */ false);
             others.absentFrom(pubSub.index(), /* exact= */ true).forEach(remote -> names.add(remote.bytes()));
             names.removeIf(name -> !allowed.contains(scratch.set(name)));
@@ -267,7 +270,7 @@ final class PubSubHandlers {
         withOtherGroups(call, Optional.of(ChannelPattern.channel(name)), others -> {
             ResultEncoder out = call.out().beginObject();
             ChannelMessageEvent.channel(out, "topic", name, scratch);
-            out.name("subscriber_count").number(subscriptionCount(name, others)).endObject();
+            out.name("subscriber_count").number(subscriptionCount(name, others));
         });
     }
 

@@ -2,9 +2,9 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.core.dispatch.PartialGather;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
-import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.data.pubsub.PubSubRpcs.BatchResponse;
 import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
@@ -135,18 +135,16 @@ public final class PubSubShardGroupBridge {
         return groups.isEmpty() ? null : new RemoteReceiverCount(groups);
     }
 
-    /** Merges the reports of the other groups. Does not block. */
-    CompletionStage<SubscriptionReport> gatherReports(Optional<ChannelPattern> filter) {
-        List<Integer> groups = reportingGroups().toList();
-        return rpcClient.start(_ -> {
-            SubscriptionReport sum = SubscriptionReport.EMPTY;
-            for (int group : groups) {
-                var request = new PubSubRpcs.ReportRequest(filter, SubscriptionReport.BYTES_MAX / groups.size());
-                sum = sum.plus(rpcClient.callWithRetry(
-                        () -> group, LeaderTracker.LEADER_WAIT_MILLIS_MAX, PubSubRpcs.REPORT, () -> request));
-            }
-            return sum;
-        });
+    /** Merges the reports of the other groups that are available. Does not block. */
+    CompletionStage<SubscriptionReport.Merged> gatherReports(Optional<ChannelPattern> filter) {
+        List<Integer> groups = topology.otherGroups();
+        return PartialGather.start(
+                        topology,
+                        groups,
+                        PubSubRpcs.REPORT,
+                        _ -> new PubSubRpcs.ReportRequest(filter, SubscriptionReport.BYTES_MAX / groups.size()),
+                        _ -> false)
+                .thenApply(reports -> SubscriptionReport.merge(reports, filter.isPresent()));
     }
 
     private Stream<Integer> reportingGroups() {

@@ -1,9 +1,13 @@
 package io.synap.server.data.pubsub;
 
 import io.synap.protocol.resp.Glob;
+import io.synap.server.core.dispatch.PartialGather;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +29,21 @@ record SubscriptionReport(
 
     /** The limit for the {@link ChannelPattern#heapBytes} in the reports of all groups together. */
     static final long BYTES_MAX = 8L << 20;
+
+    /** The sum of the reports, and the groups that it does not fully cover. */
+    record Merged(SubscriptionReport sum, List<Integer> missingGroups) {}
+
+    /** @param needsNames whether a group that has omitted channels counts as missing */
+    static Merged merge(PartialGather<SubscriptionReport> reports, boolean needsNames) {
+        Set<Integer> missing = new TreeSet<>(reports.missingGroups());
+        reports.responses().forEach((group, report) -> {
+            if (needsNames && report.omittedChannels() > 0) {
+                missing.add(group);
+            }
+        });
+        return new Merged(
+                reports.responses().values().stream().reduce(EMPTY, SubscriptionReport::plus), List.copyOf(missing));
+    }
 
     /** Creates the report of this group, on its leader. */
     static SubscriptionReport of(PubSubService pubSub, PubSubRpcs.ReportRequest request) {

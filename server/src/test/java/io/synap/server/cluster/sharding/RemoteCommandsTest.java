@@ -252,7 +252,6 @@ class RemoteCommandsTest {
         assertThat(post(1, "/kv/mdel", keys)).contains("LEADER_LOST", "some of its keys");
 
         assertThat(post(1, "/kv/mget", keys)).contains("NO_LEADER");
-        assertThat(groups.request(1, "GET", "/kv-stats", "")).contains("NO_LEADER");
     }
 
     @Test
@@ -260,6 +259,10 @@ class RemoteCommandsTest {
     void groupThatIsDownOrTooOldAffectsOnlyItsOwnKeys() {
         groups.stop(3);
         assertThat(publish(1, "nobody")).isZero();
+        for (String command : List.of("kv.stats", "hash.stats", "pubsub.stats", "pubsub.topics")) {
+            assertThat(text(groups.command(1, command, "{}"))).endsWith("'missing_groups':[3]}");
+        }
+        assertThat(text(groups.json(1, "GET", "/channels", ""))).endsWith("},'missing_groups':[3]}");
         Eventually.until(() -> groups.node(1).groups().leader(3) == null);
         groups.node(1).groups().setFeatureLevel(3, FeatureLevel.REMOTE_COMMANDS - 1);
 

@@ -1,5 +1,6 @@
 package io.synap.server.data.collection.json;
 
+import static io.synap.protocol.command.CommonCommandFields.MISSING_GROUPS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
@@ -44,7 +45,8 @@ public final class CollectionDescriptors {
 
     private static final FieldSchema USAGE = FieldSchema.of(
             integer("memory_bytes", "The memory of these keys."),
-            map("operations", JsonType.INTEGER, "How often each command was called by name or route since the start."));
+            map("operations", JsonType.INTEGER, "How often each command was called by name or route since the start."),
+            MISSING_GROUPS);
 
     private static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
     static final CommandSpec REDIS_CALL = redisCallSpec("redis.call", "Executes a command of the Redis protocol.")

@@ -9,6 +9,7 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.CommandScatter;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.node.DataNode;
@@ -47,7 +48,12 @@ public final class CollectionHandlerRegistry {
             registry.add(spec, call -> {
                 PendingReply client = executor.currentReply();
                 call.defer(new CollectionStatsScan(
-                        spec, executor.access(), shared.counts(), key -> cardinality(key, client)));
+                        spec,
+                        executor.access(),
+                        shared.counts(),
+                        CommandScatter.missingFromLocalResult(
+                                call, executor.access().groups()),
+                        key -> cardinality(key, client)));
             });
         }
         new TransactionHandlers(executor, limits, bridgeHandlers, shared.transactions()).register();

@@ -1,5 +1,7 @@
 package io.synap.server.data.collection.json;
 
+import static io.synap.protocol.command.CommonCommandFields.MISSING_GROUPS;
+
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.command.CommandFamily;
@@ -7,6 +9,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.dispatch.PartialGather;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.socket.EventLoopTimeSlices;
@@ -30,6 +33,7 @@ final class CollectionStatsScan implements SlicedReplyWriter {
     private final ValueType type;
     private final ShardAccessor accessor;
     private final CollectionCommandCounters counts;
+    private final List<Integer> missingGroups;
     private final ToLongFunction<byte[]> cardinality;
     private final NativeByteString valuePrefix = new NativeByteString();
     /** The HyperLogLog keys that the current step has found. They are counted when no shard is locked. */
@@ -44,10 +48,12 @@ final class CollectionStatsScan implements SlicedReplyWriter {
             CommandSpec spec,
             ShardAccessor accessor,
             CollectionCommandCounters counts,
+            List<Integer> missingGroups,
             ToLongFunction<byte[]> cardinality) {
         this.spec = spec;
         this.accessor = accessor;
         this.counts = counts;
+        this.missingGroups = missingGroups;
         this.cardinality = cardinality;
         this.type = switch (spec.family()) {
             case HASH -> ValueType.HASH;
@@ -96,7 +102,7 @@ final class CollectionStatsScan implements SlicedReplyWriter {
     /** Writes the result. The first two fields of the response schema are the key count and the item count. */
     private void writeResult(ResultEncoder out) {
         Map<String, Long> operations = counts.withPrefix(spec.name().replace("stats", ""));
-        List<Field> fields = spec.resultSchema().fields();
+        List<Field> fields = spec.resultSchema().except(MISSING_GROUPS).fields();
         out.beginObject().name(fields.get(0).name()).number(keyCount);
         out.name(fields.get(1).name()).number(itemCount);
         for (Field field : fields.subList(2, fields.size())) {
@@ -108,6 +114,6 @@ final class CollectionStatsScan implements SlicedReplyWriter {
                 default -> out.any(operations.get(field.name()));
             }
         }
-        out.endObject();
+        PartialGather.writeMissing(out, missingGroups).endObject();
     }
 }
