@@ -2,52 +2,65 @@ package io.synap.server.core.dispatch;
 
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.core.topology.LeaderTracker;
-import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
  * Executes {@code script.load}, {@code exists}, {@code flush} and {@code kill} on the leaders of all shard groups, because
  * an HTTP or WebSocket client cannot choose the group that runs its script. Stateless.
  *
- * <p>A group without a leader is skipped: the cache is not replicated, so its next leader would lack the script anyway.
+ * <p>An unavailable group is skipped: the cache is not replicated, so clients must handle NOSCRIPT anyway.
  */
 public final class ScriptCacheBroadcast {
     private ScriptCacheBroadcast() {}
 
     /** Starts the current command in all groups. Returns false if there is no other one, so that the caller executes it. */
     public static boolean tryStart(CommandExecutor executor, CommandCall call, Arguments arguments) {
-        ShardGroupTopology topology = executor.access().groups();
-        List<Integer> others = topology.otherGroups().stream()
-                .filter(group ->
-                        topology.leader(group) != null && topology.supportsLevel(group, FeatureLevel.REMOTE_COMMANDS))
-                .toList();
-        if (others.isEmpty() || call.isRemoteCommand() || executor.access().isInTransaction()) {
-            return false;
-        }
-        RemoteCommand command = RemoteCommand.of(executor.currentReply(), "", arguments);
-        ScatterGather groups = topology.scatterGather();
-        var result = groups.start(_ -> {
-            Value merged = execute(groups, topology.ownGroup(), command);
-            for (int group : others) {
-                merged = merge(merged, execute(groups, group, command));
-            }
-            return merged;
-        });
-        // A pipelined script.evalsha must not overtake its script.load.
-        call.holdLaterCommands();
-        call.await(result, merged -> RemoteCommandClient.write(call.out(), merged));
-        return true;
+        return tryBroadcast(executor, call, arguments, Value.nothing(), _ -> false);
     }
 
-    private static Value execute(ScatterGather groups, int group, RemoteCommand command) throws InterruptedException {
-        return RemoteCommandClient.decode(groups.callWithRetry(
-                () -> group, LeaderTracker.LEADER_WAIT_MILLIS_MAX, CommandRpcs.EXECUTE, () -> command));
+    /**
+     * Like {@link #tryStart}, after the caller has executed {@code script.kill} here. An RPC to this group would queue
+     * behind the commands that wait for the script.
+     */
+    public static boolean tryKillInOtherGroups(CommandExecutor executor, CommandCall call, boolean terminated) {
+        Value ownResult = new Value.Structure(Map.of("terminated", new Value.Flag(terminated)));
+        return tryBroadcast(
+                executor, call, Arguments.none(), ownResult, code -> code.kind() != ErrorCode.Kind.UNAVAILABLE);
+    }
+
+    private static boolean tryBroadcast(
+            CommandExecutor executor,
+            CommandCall call,
+            Arguments arguments,
+            Value ownResult,
+            Predicate<ErrorCode> isFatal) {
+        ShardGroupTopology topology = executor.access().groups();
+        List<Integer> groups = new ArrayList<>(topology.otherGroups());
+        groups.removeIf(group -> !PartialGather.isAvailable(topology, group, FeatureLevel.REMOTE_COMMANDS));
+        if (groups.isEmpty() || call.isRemoteCommand() || executor.access().isInTransaction()) {
+            return false;
+        }
+        if (ownResult.isNull()) {
+            groups.add(topology.ownGroup());
+        }
+        RemoteCommand command = RemoteCommand.of(executor.currentReply(), "", arguments);
+        // A pipelined script.evalsha must not overtake its script.load.
+        call.holdLaterCommands();
+        call.await(PartialGather.start(topology, groups, CommandRpcs.EXECUTE, _ -> command, isFatal), parts -> {
+            Value merged = parts.responses().values().stream()
+                    .map(RemoteCommandClient::decode)
+                    .reduce(ownResult, (left, right) -> left.isNull() ? right : merge(left, right));
+            RemoteCommandClient.write(call.out(), merged);
+        });
+        return true;
     }
 
     private static Value merge(Value left, Value right) {

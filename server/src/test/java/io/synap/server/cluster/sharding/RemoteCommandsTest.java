@@ -258,6 +258,9 @@ class RemoteCommandsTest {
     @Order(Integer.MAX_VALUE - 1)
     void groupThatIsDownOrTooOldAffectsOnlyItsOwnKeys() {
         groups.stop(3);
+        assertThat(text(groups.command(1, "script.load", "{'script':'return 1'}")))
+                .contains("sha1");
+        assertThat(text(groups.command(1, "script.kill", "{}"))).contains("'terminated':false");
         assertThat(publish(1, "nobody")).isZero();
         for (String command : List.of("kv.stats", "hash.stats", "pubsub.stats", "pubsub.topics")) {
             assertThat(text(groups.command(1, command, "{}"))).endsWith("'missing_groups':[3]}");

@@ -283,14 +283,10 @@ public final class RespBridgeHandlers {
     }
 
     void killScript(CommandCall call) {
-        if (ScriptCacheBroadcast.tryStart(executor, call, Arguments.none())) {
-            return;
+        boolean terminated = runScriptSubcommand("KILL");
+        if (!ScriptCacheBroadcast.tryKillInOtherGroups(executor, call, terminated)) {
+            call.out().beginObject().name("terminated").flag(terminated).endObject();
         }
-        call.out()
-                .beginObject()
-                .name("terminated")
-                .flag(runScriptSubcommand("KILL"))
-                .endObject();
     }
 
     /** Runs a SCRIPT subcommand. Returns false on NOTBUSY, which means that no script is running. */
