@@ -41,8 +41,8 @@ final class ForwardedPubSubMessage {
         return sharded;
     }
 
-    boolean isAwaited() {
-        return receivers != null;
+    boolean isAwaited(int group) {
+        return receivers != null && receivers.awaits(group);
     }
 
     /** See {@link RemoteReceiverCount#report}. */

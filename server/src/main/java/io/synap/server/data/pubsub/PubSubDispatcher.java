@@ -12,7 +12,6 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -217,11 +216,11 @@ public final class PubSubDispatcher {
     }
 
     /** Publishes a client's message, and returns the number of its receivers in all shard groups. */
-    CompletionStage<Integer> publishAndCount(PubSubMessage message, PubSubShardGroupBridge bridge) {
+    CompletableFuture<Integer> publishAndCount(PubSubMessage message, PubSubShardGroupBridge bridge) {
         int slot = resolveRouteSlot(message.channel(), /* sharded= */ false);
         countPublished(slot);
         RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, routeAt(slot));
-        RemoteReceiverCount remote = bridge.newReceiverCount();
+        RemoteReceiverCount remote = bridge.newReceiverCount(message);
         bridge.forward(delivery, remote);
         int local = sendInThisGroup(delivery);
         return remote == null

@@ -85,11 +85,14 @@ final class PubSubHandlers {
         // The server's own client ignores the count, so it does not wait for the other groups.
         if (bridge == null || call.identity().equals(ClientIdentity.SERVER)) {
             writePublished(call, message.id(), name, pubSub.publish(message));
+            return;
+        }
+        long id = message.id();
+        var receivers = pubSub.dispatcher(pubSub.currentExecutor()).publishAndCount(message, bridge);
+        if (receivers.isDone()) {
+            writePublished(call, id, name, receivers.resultNow());
         } else {
-            long id = message.id();
-            call.await(
-                    pubSub.dispatcher(pubSub.currentExecutor()).publishAndCount(message, bridge),
-                    matched -> writePublished(call, id, name, matched));
+            call.await(receivers, matched -> writePublished(call, id, name, matched));
         }
     }
 

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -126,11 +125,13 @@ public final class PubSubShardGroupBridge {
         return !topology.otherGroups().isEmpty();
     }
 
-    /** Returns a count that awaits the other groups that have a leader; null if there is none. */
+    /** Returns a count that awaits the available groups that may have a subscriber; null if there is none. */
     @Nullable
-    RemoteReceiverCount newReceiverCount() {
-        List<Integer> groups = reportingGroups()
-                .filter(group -> topology.leader(group) != null)
+    RemoteReceiverCount newReceiverCount(PubSubMessage message) {
+        ForwardedPubSubMessage forwarded = new ForwardedPubSubMessage(message, /* sharded= */ false);
+        List<Integer> groups = topology.otherGroups().stream()
+                .filter(group -> PartialGather.isAvailable(topology, group, FeatureLevel.REMOTE_COMMANDS)
+                        && outboxes.computeIfAbsent(group, this::openOutbox).shouldAwait(forwarded))
                 .toList();
         return groups.isEmpty() ? null : new RemoteReceiverCount(groups);
     }
@@ -145,12 +146,6 @@ public final class PubSubShardGroupBridge {
                         _ -> new PubSubRpcs.ReportRequest(filter, SubscriptionReport.BYTES_MAX / groups.size()),
                         _ -> false)
                 .thenApply(reports -> SubscriptionReport.merge(reports, filter.isPresent()));
-    }
-
-    private Stream<Integer> reportingGroups() {
-        return topology.otherGroups().stream()
-                .filter(group -> topology.maySupportLevel(group, FeatureLevel.REMOTE_COMMANDS)
-                        && !topology.recognition().isCopyFor(group));
     }
 
     /** Enqueues a locally published message for all other shard groups. Does not block. */

@@ -52,6 +52,12 @@ final class PubSubShardGroupOutbox {
     /** The maximum linger time. It bounds the delay of a subscription's first messages if the invalidation was lost. */
     private static final long LINGER_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** Further publishers do not wait for a group whose current batch is older than this. */
+    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Nor do they wait for this long after a failed batch. It exceeds the time in which the next one stalls. */
+    private static final long FAILURE_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     /** A sentinel that ends the linger wait. It is never sent. */
     private static final ForwardedPubSubMessage WAKE_UP = new ForwardedPubSubMessage(
             new PubSubMessage(
@@ -74,8 +80,13 @@ final class PubSubShardGroupOutbox {
     /** Together with the batch sequence, this ID lets the receiver ignore duplicate and late batches. */
     private final long senderId = new SecureRandom().nextLong();
 
-    // Confined to the sender thread.
+    // Written by the sender thread, and read by publishers.
     private final RemoteGroupInterest interest;
+    private volatile boolean sending;
+    private volatile long sendingSinceNanos;
+    private volatile long backoffUntilNanos = System.nanoTime();
+
+    // Confined to the sender thread.
     private long lastBatchSequence;
     private long lastBatchNanos = System.nanoTime();
     /** Whether the last batch succeeded. Only the first of consecutive failures is logged. */
@@ -98,6 +109,23 @@ final class PubSubShardGroupOutbox {
         }
     }
 
+    /** Whether a publisher should wait for the group's receiver count: it responds, and may have a subscriber. */
+    boolean shouldAwait(ForwardedPubSubMessage message) {
+        long now = System.nanoTime();
+        boolean isStalled = (sending && now - sendingSinceNanos > STALL_NANOS) || now - backoffUntilNanos < 0;
+        return !isStalled && (interestOutdated.get() || interest.mayHaveSubscriber(message));
+    }
+
+    /** Consumes an invalidation. For publishers, the copy stays stale until it is refreshed. */
+    private boolean takeInvalidation() {
+        if (!interestOutdated.get()) {
+            return false;
+        }
+        interest.markStale();
+        interestOutdated.set(false);
+        return true;
+    }
+
     void offer(ForwardedPubSubMessage message) {
         int size = message.message().size();
         long before = queuedBytes.getAndAdd(size);
@@ -117,9 +145,10 @@ final class PubSubShardGroupOutbox {
             List<ForwardedPubSubMessage> batch = dequeued;
             try {
                 if (!batch.isEmpty()) {
+                    sendingSinceNanos = System.nanoTime();
+                    sending = true;
                     boolean wasIdle = System.nanoTime() - lastBatchNanos > LEADER_CHECK_NANOS;
-                    batch = interest.filterSubscribed(
-                            batch, interestOutdated.getAndSet(false) || (wasIdle && interest.isSupported()));
+                    batch = interest.filterSubscribed(batch, takeInvalidation() || (wasIdle && interest.isSupported()));
                     send(batch);
                     lastBatchNanos = System.nanoTime();
                     reachable = true;
@@ -130,7 +159,9 @@ final class PubSubShardGroupOutbox {
                     LOG.warn("published messages do not reach group {}: {}", group, e.getMessage());
                 }
                 reachable = false;
+                backoffUntilNanos = System.nanoTime() + FAILURE_BACKOFF_NANOS;
             }
+            sending = false;
             dequeued.forEach(message -> message.reportReceivers(group, 0));
         }
     }
@@ -151,7 +182,7 @@ final class PubSubShardGroupOutbox {
                 } else {
                     batch.add(next);
                     batchBytes += size;
-                    isUrgent = isUrgent || next.isAwaited() || interest.hasSubscriber(next);
+                    isUrgent = isUrgent || next.isAwaited(group) || interest.hasSubscriber(next);
                 }
             }
             // Wait for more messages only while none in the batch has a known subscriber or a waiting publisher, and no

@@ -6,15 +6,15 @@ import io.synap.server.data.pubsub.PubSubRpcs.InterestEntry;
 import io.synap.server.data.pubsub.PubSubRpcs.InterestRequest;
 import io.synap.server.data.pubsub.PubSubRpcs.InterestUpdate;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
  * A cached copy of another shard group's interest, meaning its subscribed channels and patterns. It is updated from
- * that group's {@link ShardGroupInterestLog}. Confined to the thread of that group's outbox.
+ * that group's {@link ShardGroupInterestLog}. Confined to the thread of that group's outbox, except where noted.
  *
  * <p>A message is discarded only if the copy was refreshed after the message was published. A subscription that was
  * confirmed before the publication is therefore never missed. This needs no lease, and holds across leader changes in
@@ -43,13 +43,16 @@ final class RemoteGroupInterest {
     private final Rpc rpc;
 
     /** For each pattern, a lower bound of the {@link System#nanoTime} at which it got its first subscriber. */
-    private final Map<ChannelPattern, Long> subscribedSinceNanos = new HashMap<>();
+    private final Map<ChannelPattern, Long> subscribedSinceNanos = new ConcurrentHashMap<>();
 
     private final WildcardSubscriptionTrie wildcardTrie = new WildcardSubscriptionTrie();
     private final GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
 
     /** Whether all messages must be sent, because the group has too many subscriptions to list or cannot list them. */
-    private boolean wantsEverything;
+    private volatile boolean wantsEverything;
+
+    /** The time until which publishers may rely on this copy for their receiver counts. */
+    private volatile long freshUntilNanos = System.nanoTime();
 
     /** Identifies the remote change log to which {@link #version} refers; 0 forces a snapshot. */
     private long epoch;
@@ -84,6 +87,16 @@ final class RemoteGroupInterest {
         }
         refresh();
         return batch.stream().filter(this::hasSubscriber).toList();
+    }
+
+    /** Like {@link #hasSubscriber}, but also true while the copy is stale. Thread-safe. */
+    boolean mayHaveSubscriber(ForwardedPubSubMessage message) {
+        return System.nanoTime() - freshUntilNanos >= 0 || hasSubscriber(message);
+    }
+
+    /** Marks the copy as stale until a refresh has succeeded. */
+    void markStale() {
+        freshUntilNanos = System.nanoTime();
     }
 
     /** Whether the message had a subscriber at its publication, as far as this copy knows. */
@@ -121,6 +134,7 @@ final class RemoteGroupInterest {
             rpc.call(new InterestRequest(localGroup, epoch, version))
                     .ifPresentOrElse(this::apply, this::forwardEverything);
             supported = true;
+            freshUntilNanos = refreshedNanos + AGE_NANOS_MAX;
         } catch (SynapException e) {
             if (e.code() != ErrorCode.NOT_SUPPORTED) {
                 throw e;
@@ -175,6 +189,7 @@ final class RemoteGroupInterest {
     }
 
     private void clear() {
+        markStale();
         List.copyOf(subscribedSinceNanos.keySet()).forEach(this::remove);
         epoch = 0;
     }

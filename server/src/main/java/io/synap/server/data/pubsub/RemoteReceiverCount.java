@@ -5,7 +5,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /** Sums the receivers of one message in the other shard groups, for a publisher that waits for them. Thread-safe. */
@@ -23,6 +22,10 @@ final class RemoteReceiverCount {
         pendingGroups = new HashSet<>(groups);
     }
 
+    synchronized boolean awaits(int group) {
+        return pendingGroups.contains(group);
+    }
+
     /** Adds the receivers of a group. Only its first report counts. */
     synchronized void report(int group, int count) {
         if (pendingGroups.remove(group)) {
@@ -38,7 +41,7 @@ final class RemoteReceiverCount {
     }
 
     /** Completes when all groups have reported, or after a timeout with the reports so far. */
-    CompletionStage<Integer> total(EventExecutor timers) {
+    CompletableFuture<Integer> total(EventExecutor timers) {
         var timeout = timers.schedule(this::complete, WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
         return total.whenComplete((_, _) -> timeout.cancel(false));
     }

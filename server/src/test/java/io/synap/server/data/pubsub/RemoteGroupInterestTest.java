@@ -134,6 +134,19 @@ class RemoteGroupInterestTest {
     }
 
     @Test
+    void publisherWaitsOnlyForAKnownSubscriberOrAStaleCopy() throws Exception {
+        subscribe("news");
+        assertThat(copy.mayHaveSubscriber(message("sport", false))).isTrue();
+
+        assertThat(forwardedChannels(true, "sport")).isEmpty();
+        assertThat(copy.mayHaveSubscriber(message("sport", false))).isFalse();
+        assertThat(copy.mayHaveSubscriber(message("news", false))).isTrue();
+
+        copy.markStale();
+        assertThat(copy.mayHaveSubscriber(message("sport", false))).isTrue();
+    }
+
+    @Test
     void forwardingStopsAfterTheLastUnsubscribe() throws Exception {
         PubSubSubscription first = subscribe("orders.>");
         PubSubSubscription second = subscribe("orders.>");
