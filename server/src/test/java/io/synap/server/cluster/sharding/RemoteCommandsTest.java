@@ -160,6 +160,18 @@ class RemoteCommandsTest {
     }
 
     @Test
+    void queuedTransactionDoesNotIgnoreAWatchOnAKeyOfAnotherGroup() {
+        groups.command(1, "transaction.watch", "{'keys':['{b}watched'],'client_id':'c'}");
+        groups.command(1, "transaction.multi", "{'client_id':'c'}");
+        groups.command(1, "kv.set", "{'key':'{a}guarded','value':'v','client_id':'c'}");
+
+        assertThat(post(1, "/command", "{'command':'transaction.exec','payload':{'client_id':'c'}}"))
+                .containsAnyOf("CROSS_SLOT", "NOT_SUPPORTED");
+
+        assertThat(groups.call(1, "EXISTS", "{a}guarded")).isEqualTo(0L);
+    }
+
+    @Test
     void oversizedPartIsRefused() {
         groups.call(2, "SET", "{b}large", "x".repeat(RemoteCommand.RESULT_BYTES_MAX / 8));
 

@@ -67,6 +67,9 @@ final class TransactionHandlers {
     private static final String CLIENT_ID = "client_id";
     private static final int CLIENT_ID_CHARS_MAX = 256;
 
+    /** No key has this version, so a transaction that watches it never commits. */
+    private static final long UNKNOWN_VERSION = -1;
+
     /** Limits the results, because they are written while the shards are locked. */
     private static final int RESULTS_BYTES_MAX = 8 << 20;
 
@@ -110,7 +113,7 @@ final class TransactionHandlers {
         executor.registry()
                 .add(TransactionDescriptors.TRANSACTION_RUN, this::handleRun)
                 .add(TransactionDescriptors.TRANSACTION_EXEC, this::handleExec)
-                .add(TransactionDescriptors.TRANSACTION_WATCH, this::handleWatch)
+                .add(TransactionDescriptors.TRANSACTION_WATCH, this::watch)
                 .add(TransactionDescriptors.TRANSACTION_MULTI, call -> {
                     openTransactions.begin(owner(call), accessor.now());
                     beginSuccessResponse(call, "Transaction started").endObject();
@@ -178,15 +181,6 @@ final class TransactionHandlers {
         return true;
     }
 
-    private void handleWatch(CommandCall call) {
-        try {
-            watch(call);
-        } catch (ShardNotServedException e) {
-            // If the request were forwarded, the other group would hold the watch, and the exec here would ignore it.
-            throw call.payload().has(CLIENT_ID) ? otherGroupError() : e;
-        }
-    }
-
     private void watch(CommandCall call) {
         List<String> keys = call.payload().texts(TransactionDescriptors.KEYS, limits.batchMax());
         List<Watched> watched = new ArrayList<>();
@@ -195,7 +189,16 @@ final class TransactionHandlers {
         for (String key : keys.stream().distinct().toList()) {
             call.accessFilter().require(scratch.set(key));
             byte[] name = scratch.toArray();
-            watched.add(new Watched(name, currentKeyVersion(name)));
+            try {
+                watched.add(new Watched(name, currentKeyVersion(name)));
+            } catch (ShardNotServedException e) {
+                // The request is forwarded, and the other group keeps the version. An exec here must not ignore it.
+                if (call.payload().has(CLIENT_ID)) {
+                    List<Watched> unverifiable = List.of(new Watched(name, UNKNOWN_VERSION));
+                    openTransactions.watch(owner(call), unverifiable, limits.batchMax(), accessor.now());
+                }
+                throw e;
+            }
             out.name(key).number(watched.getLast().version());
         }
         out.endObject().endObject();
@@ -266,13 +269,9 @@ final class TransactionHandlers {
             openTransactions.restore(owner, transaction);
             throw e;
         } catch (ShardNotServedException e) {
-            throw otherGroupError();
+            throw new SynapException(
+                    ErrorCode.NOT_SUPPORTED, "another group of the cluster serves the keys; use transaction.run");
         }
-    }
-
-    private static SynapException otherGroupError() {
-        return new SynapException(
-                ErrorCode.NOT_SUPPORTED, "another group of the cluster serves the keys; use transaction.run");
     }
 
     /**
