@@ -52,6 +52,7 @@ REFUSED_VALUES = {
     f"cluster.groups={{{'g' * 47}}}": "52 characters",
     "cluster.enabled=false,cluster.groups={g2}": "needs cluster.enabled",
     "cluster.enabled=false": "cannot change cluster.enabled",
+    "image.tag=other": "omits g2",
     "backup.keep=0": "keep",
     "tls.client=true": "client",
     "settings.memory.max=1gb": "no full path",
@@ -258,7 +259,7 @@ def standalone(namespace: Namespace) -> None:
 
 def groups(namespace: Namespace) -> None:
     """A cluster with TLS grows by a shard group, redirects Redis clients to it, and is restored as one server."""
-    release = Release(namespace, "synap", *KIND, *FEATURES)
+    release = Release(namespace, "shop-synap", *KIND, *FEATURES)
     release.install()
     release.write()
     release.upgrade("--set=cluster.groups={g2}")
@@ -271,7 +272,7 @@ def groups(namespace: Namespace) -> None:
             redirects.append(moved[1])
             reply = release.redis(f"EXISTS {key}", moved[1], int(moved[2]))
         assert reply == ":1", reply
-    assert any(each.startswith("synap-g2-") for each in redirects), redirects
+    assert any(each.startswith("shop-synap-g2-") for each in redirects), redirects
     release.check_metrics(pods=6)
     backup = release.back_up("both-groups")
     namespace.stop_servers()

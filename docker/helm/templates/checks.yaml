@@ -30,4 +30,10 @@
       {{- fail "an upgrade cannot change cluster.enabled; back up the release, and restore it as another one" }}
     {{- end }}
   {{- end }}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+    {{- $labels := .metadata.labels | default dict }}
+    {{- if and (eq (get $labels "app") (printf "%s-group" $name)) (not (has $labels.group $.Values.cluster.groups)) }}
+      {{- fail (printf "cluster.groups omits %s, which may have shards; list it, or remove it from the cluster and delete the StatefulSet %s" $labels.group .metadata.name) }}
+    {{- end }}
+  {{- end }}
 {{- end }}
