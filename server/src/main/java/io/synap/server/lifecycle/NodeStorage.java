@@ -7,6 +7,7 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.RecoveryReport;
+import io.synap.replication.backup.ClusterBackup;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
@@ -258,6 +259,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
      */
     private static void checkStartupPreconditions(SynapConfig config, FileStore files) throws IOException {
         PersistenceConfig persistenceConfig = config.persistence();
+        if (ClusterBackup.exists(files, persistenceConfig.dir())) {
+            throw new IOException(persistenceConfig.dir() + " is a cluster backup; install it with './synap restore'");
+        }
         if (!config.cluster().enabled() && AppliedIndex.isMember(files, persistenceConfig.dir())) {
             throw new IOException(persistenceConfig.dir()
                     + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"

@@ -274,7 +274,7 @@ public final class ExtensionHost implements AutoCloseable {
         return getOrStartRuntime().get(LogAnalysisService.class);
     }
 
-    AuditLog audit() {
+    public AuditLog audit() {
         return audit;
     }
 

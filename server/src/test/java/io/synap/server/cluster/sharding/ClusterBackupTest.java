@@ -266,6 +266,10 @@ final class ClusterBackupTest {
             TestServer follower = live.member(live.followers().getFirst());
             assertThat(backUp(follower)).contains("needs a login of an administrator");
             receive(download(follower, "Authorization", "Bearer " + ThreeVoterCluster.KEY));
+            Eventually.until(() -> live.request(live.leader(), "GET", "/streams/synap-audit/events", "")
+                    .join()
+                    .body()
+                    .contains("backup.requested"));
         }
         assertThat(restore("copy/n3")).isEqualTo("0 ");
         try (ThreeVoterCluster copy = new ThreeVoterCluster(folder.resolve("copy"), "cluster.keep_data=true")) {
@@ -297,6 +301,7 @@ final class ClusterBackupTest {
             assertThat(backUp(server)).startsWith("1 ").contains("INCOMPLETE", "lacks sealed events");
             assertThat(backUp(server)).contains("is not empty");
         }
+        assertThatThrownBy(() -> startServer("empty").close()).hasMessageContaining("is a cluster backup");
         assertThat(restore("salvaged")).startsWith("1 ").contains("--allow-incomplete");
         assertThat(restore("salvaged", "--allow-incomplete")).isEqualTo("0 ");
         assertThat(restore("salvaged", "--allow-incomplete")).contains("is not empty");

@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.control.admin.ServerCommandDescriptors;
+import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.HttpRouteBinder;
@@ -12,6 +13,7 @@ import io.synap.server.transport.http.ResponseBodyStream;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.RequestHeaderReader;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -24,9 +26,11 @@ public final class SystemRoutes {
     private static final StaticFiles CONSOLE = new StaticFiles("console", StaticFiles.OWN_FILES_ONLY);
 
     private final ServerAdmin admin;
+    private final AuditLog audit;
 
-    public SystemRoutes(ServerAdmin admin) {
+    public SystemRoutes(ServerAdmin admin, AuditLog audit) {
         this.admin = admin;
+        this.audit = audit;
     }
 
     public void register(HttpRouteBinder routes) {
@@ -104,6 +108,7 @@ public final class SystemRoutes {
     }
 
     private void sendClusterBackup(HttpServerExchange exchange) {
+        audit.record("backup.requested", exchange.identity().user(), exchange.clientAddress(), Map.of());
         Runnable setHeaders = () -> exchange.setContentType("application/octet-stream");
         ResponseBodyStream body = new ResponseBodyStream(exchange, setHeaders, () -> false);
         exchange.await(admin.sendClusterBackup(writer -> body.fill(writer::writeTo)), rest -> {
