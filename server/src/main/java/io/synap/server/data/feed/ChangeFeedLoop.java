@@ -230,7 +230,9 @@ final class ChangeFeedLoop implements Runnable {
         boolean atEnd = false;
         try {
             OperationChangeDecoder changeDecoder = refreshClockAndGetDecoder(tailer);
-            for (int i = 0; (i < LIVE_OPERATIONS_MAX || tailer.isWithinRecord()) && !liveReaders.isEmpty() && !atEnd; i++) {
+            for (int i = 0;
+                    (i < LIVE_OPERATIONS_MAX || tailer.isWithinRecord()) && !liveReaders.isEmpty() && !atEnd;
+                    i++) {
                 if (tailer.next(end)) {
                     changeDecoder.beginOperation(tailer, /* cursors= */ true);
                     offerToLiveReaders(changeDecoder, tailer);
