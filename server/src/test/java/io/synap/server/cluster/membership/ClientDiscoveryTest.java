@@ -168,8 +168,9 @@ final class ClientDiscoveryTest {
     @Test
     @Tag("nightly")
     void subscriptionDuringAnElectionIsConfirmedAndHearsOfTheWinner() throws IOException {
-        cluster.stop(third);
-        cluster.stop(leader);
+        // The leader stops last, so that it cannot transfer its leadership.
+        List.of(third, follower, leader).forEach(cluster::stop);
+        cluster.start(follower);
         Eventually.holds(() -> ask(follower, "SENTINEL MASTERS").equals("[]"));
         try (RespClient client = connect(follower, "SUBSCRIBE +switch-master")) {
             cluster.start(third);

@@ -80,7 +80,7 @@ final class ClusterBackupTest {
                 assertContent(name -> ownerOf(copy, name), acknowledged);
                 copy.move(ROOM, 3 - copy.node(1).groups().owner(TestCluster.shardOf(ROOM)));
                 assertEvents(ownerOf(copy, ROOM));
-                var _ = copy.json(2, "DELETE", "/topics/clicks", "");
+                assertThat(copy.request(2, "DELETE", "/topics/clicks", "")).startsWith("204");
                 var _ = copy.command(2, "kv.flushall", "{}");
             }
             assertThat(live.node(1).groups().topologyRecord()).isEqualTo(liveTopology);

@@ -42,7 +42,7 @@ final class ChangeFeedAcrossGroupsTest {
                 folder,
                 "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), KEY),
                 "auth.token_secret_file=" + Files.writeString(folder.resolve("secret"), "secret".repeat(8)),
-                "feed.pending_bytes_max=64kb");
+                "persistence.segment_bytes=1mb", "feed.pending_bytes_max=64kb");
         groups.authorize("Bearer " + KEY);
         groups.join();
     }
@@ -121,13 +121,13 @@ final class ChangeFeedAcrossGroupsTest {
     @Test
     void cursorOfOneGroupAlsoReturnsTheChangesOfTheOther() {
         groups.move("old:far", 2);
-        set("old:near", "seen");
+        set("old:local", "seen");
         ChangeFeedPosition inGroup = Objects.requireNonNull(
                 ClusterFeedPosition.parse(cursor(page(1, "")), -1L).inGroup(1));
         String released =
                 new ChangeFeedPosition(inGroup.history(), groups.node(1).resumableSequences()).cursor();
         set("old:far", "far");
-        set("old:near", "near");
+        set("old:local", "near");
         assertThat(values("old:*", released, 2)).containsExactlyInAnyOrder("far", "near");
     }
 
@@ -211,7 +211,7 @@ final class ChangeFeedAcrossGroupsTest {
         groups.move("trimmed", 2);
         String start = cursor(page(1, ""));
         Eventually.until(() -> {
-            set("trimmed", "value");
+            set("trimmed", "value".repeat(50_000));
             var _ = Objects.requireNonNull(groups.member(2).storage().persistence())
                     .snapshots()
                     .requestSnapshot()
