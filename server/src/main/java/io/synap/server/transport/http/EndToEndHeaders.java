@@ -107,6 +107,9 @@ final class EndToEndHeaders {
             recorder.removeGeoHeaders(options.getHeaders());
         }
         options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
+        if (!exchange.hasClientRequestId()) {
+            options.putHeader(HeaderNames.GENERATED_REQUEST_ID, HeaderNames.TRUE);
+        }
         RequestSpan span = exchange.span();
         if (span != null) {
             options.putHeader(HeaderNames.TRACEPARENT, span.traceparent());

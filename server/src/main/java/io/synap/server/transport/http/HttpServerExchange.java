@@ -224,7 +224,7 @@ public final class HttpServerExchange extends PendingReply {
 
     @Override
     protected boolean hasClientRequestId() {
-        return idFromEnvelope || requestId.equals(request.getHeader(HeaderNames.REQUEST_ID));
+        return idFromEnvelope || requestId.equals(RequestHeaderReader.clientRequestId(request));
     }
 
     /**

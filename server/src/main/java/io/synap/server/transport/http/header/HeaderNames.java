@@ -97,6 +97,10 @@ public final class HeaderNames {
     public static final CharSequence CONTENT_LENGTH = HttpHeaders.CONTENT_LENGTH;
     public static final CharSequence TRACEPARENT = HttpHeaders.createOptimized(RequestTracer.HEADER);
     public static final CharSequence REQUEST_ID = HttpHeaders.createOptimized("x-request-id");
+
+    /** Marks the ID of a forwarded request as one that a member has generated, and that has no result room. */
+    public static final CharSequence GENERATED_REQUEST_ID = HttpHeaders.createOptimized("x-synap-generated-id");
+
     public static final CharSequence USER_ID = HttpHeaders.createOptimized("x-user-id");
     public static final CharSequence PREFER = HttpHeaders.createOptimized("prefer");
     public static final CharSequence PREFERENCE_APPLIED = HttpHeaders.createOptimized("preference-applied");

@@ -20,8 +20,14 @@ public final class RequestHeaderReader {
         return all.size() > 1 ? String.join(", ", all) : first;
     }
 
-    public static OperationRequester requester(HttpServerRequest request) {
+    /** Returns the request ID that the client has chosen; null if it has sent none. */
+    public static @Nullable String clientRequestId(HttpServerRequest request) {
         String id = request.getHeader(HeaderNames.REQUEST_ID);
+        return id == null || request.headers().contains(HeaderNames.GENERATED_REQUEST_ID) ? null : id;
+    }
+
+    public static OperationRequester requester(HttpServerRequest request) {
+        String id = clientRequestId(request);
         String user = request.getHeader(HeaderNames.USER_ID);
         if (user != null && !RequestIdGenerator.isValid(user)) {
             throw JsonObjectReader.invalid("X-User-Id is 1 to 128 letters, digits and -_.:/+=@");
