@@ -74,6 +74,7 @@ final class ArchitectureTest {
             "RespPushBuffer",
             "RespSettings",
             "ResumableCommand",
+            "SentinelSubscriptionPolicy",
             "SlicedCommandProgress",
             "SlowCommandTimer",
             "SubcommandDispatcher",

@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -156,7 +157,7 @@ public final class ClusterRestorer {
             Shard shard = engine.shard(HashSlots.shardOf(key.toArray()));
             if (value == null) {
                 apply(shard, new SystemRecordOperation.Remove(key, SystemRecordOperation.ANY_VERSION));
-            } else if (!value.equals(present.get(name))) {
+            } else if (!Objects.equals(value, present.get(name))) {
                 apply(shard, new SystemRecordOperation.Put(key, value, SystemRecordOperation.ANY_VERSION));
             }
         }

@@ -416,7 +416,7 @@ final class ClusterBackupTest {
                 .setOut(new PrintWriter(printed))
                 .setErr(new PrintWriter(printed))
                 .setExecutionExceptionHandler((failure, command, _) -> {
-                    failure.printStackTrace(command.getErr());
+                    command.getErr().println(failure);
                     return 1;
                 })
                 .execute(arguments);

@@ -13,8 +13,8 @@ import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 
 /** Sends the requests of {@code feature-matrix.txt} to one server, with one API key. Thread-safe. */
@@ -22,8 +22,6 @@ record MatrixClient(TestHttpClient http, Topology topology, int httpPort, int re
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final Pattern WORD = Pattern.compile("\"([^\"]*+)\"|\\S++");
     private static final Pattern MIGRATING = Pattern.compile("SHARD_MOVING|^refused: (TRYAGAIN|MOVED) ");
-    private static final int RETRIES_MAX = 400;
-    private static final Duration RETRY_DELAY = Duration.ofMillis(25);
 
     MatrixClient with(String otherKey) {
         return new MatrixClient(http, topology, httpPort, respPort, otherKey);
@@ -68,17 +66,20 @@ record MatrixClient(TestHttpClient http, Topology topology, int httpPort, int re
 
     /** Returns the result, or an object whose field {@code refusal} has the error. */
     JsonNode send(String request) throws IOException, InterruptedException {
-        JsonNode reply = sendOnce(request);
-        for (int i = 0; i < RETRIES_MAX && shouldRetry(reply.path("refusal").asText()); i++) {
-            Thread.sleep(RETRY_DELAY);
-            reply = sendOnce(request);
+        AtomicReference<JsonNode> reply = new AtomicReference<>(sendOnce(request));
+        if (shouldRetry(reply.get())) {
+            Eventually.holds(() -> {
+                reply.set(sendOnce(request));
+                return !shouldRetry(reply.get());
+            });
         }
-        return reply;
+        return reply.get();
     }
 
     /** Whether the manual tells a client in this topology to retry after this error. */
-    private boolean shouldRetry(String error) {
-        return topology.has(Topology.RETRY) && MIGRATING.matcher(error).find();
+    private boolean shouldRetry(JsonNode reply) {
+        return topology.has(Topology.RETRY)
+                && MIGRATING.matcher(reply.path("refusal").asText()).find();
     }
 
     private JsonNode sendOnce(String request) throws IOException, InterruptedException {
