@@ -24,6 +24,7 @@ import io.synap.server.cluster.sharding.MigrationRpcs.ShardChunkRequest;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.CutoverGate;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -273,12 +274,14 @@ final class MigrationSource {
             throws IOException, InterruptedException {
         Shard shard = node.engine().shard(shardIndex);
         long[] lastSequence = new long[1];
-        committer.commit(-1L, operations -> {
-            checkCanMigrate(initialPlacement);
-            checkFeatureLevelUnchanged();
-            operations.execute(shardIndex, new ShardControlOperation.SetPlacement(leaving));
-            lastSequence[0] = shard.sequence();
-        });
+        try (CutoverGate.Permit _ = node.groups().cutoverGate().drain(shardIndex)) {
+            committer.commit(-1L, operations -> {
+                checkCanMigrate(initialPlacement);
+                checkFeatureLevelUnchanged();
+                operations.execute(shardIndex, new ShardControlOperation.SetPlacement(leaving));
+                lastSequence[0] = shard.sequence();
+            });
+        }
         return lastSequence[0];
     }
 

@@ -436,8 +436,7 @@ public final class ShardAccessor {
      */
     public @Nullable SynapException forwardingRefusal(int shard) {
         if (hasChanged) {
-            return new SynapException(
-                    ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
+            return ShardNotServedException.unknownOutcome();
         }
         // A command that has also used a shard of this group spans two groups, so neither can execute it.
         return (usedShards & ~(1L << shard) & node.groups().servedShards()) == 0

@@ -71,6 +71,7 @@ public final class ShardGroupTopology {
     private final SharedTopicTable sharedTopics;
 
     private final ShardMoveNotifier moveNotifier = new ShardMoveNotifier();
+    private final CutoverGate cutoverGate = new CutoverGate();
 
     /**
      * Tracks whether other groups accept this group, or regard it as a mere copy, such as a backup restored at other
@@ -299,6 +300,10 @@ public final class ShardGroupTopology {
 
     public SharedTopicTable sharedTopics() {
         return sharedTopics;
+    }
+
+    public CutoverGate cutoverGate() {
+        return cutoverGate;
     }
 
     public ShardMoveNotifier moveNotifier() {

@@ -39,4 +39,10 @@ public final class ShardNotServedException extends SynapException {
     public static ShardNotServedException moving(int shard) {
         return new ShardNotServedException(shard, ErrorCode.SHARD_MOVING, ErrorCode.SHARD_MOVING.message());
     }
+
+    /** Creates the error for a write whose shard has left between two of its steps. */
+    public static SynapException unknownOutcome() {
+        return new SynapException(
+                ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
+    }
 }

@@ -1,10 +1,12 @@
 package io.synap.server.lifecycle.extension;
 
 import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
 import io.synap.engine.Shard;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.ExtensionStorageFlag;
@@ -33,6 +35,8 @@ import io.synap.server.core.node.ExtensionMemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.security.AuditLog;
+import io.synap.server.core.topology.CutoverGate;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -355,13 +359,35 @@ public final class ExtensionHost implements AutoCloseable {
             // An unauthenticated client must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }
-        // A request is revoked when the cluster member that forwarded it gives up. Starting the runtime can take
-        // seconds, so that is checked afterwards.
-        ExtensionRuntime running = getOrStartRuntime();
-        if (isRevoked.getAsBoolean()) {
-            throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has abandoned the request");
+        boolean mayHaveWritten = false;
+        try (CutoverGate.Permit _ = node.groups().cutoverGate().enter(EXTENSION_SHARD)) {
+            // A request is revoked when the cluster member that forwarded it gives up. Starting the runtime can take
+            // seconds, so that is checked afterwards.
+            ExtensionRuntime running = getOrStartRuntime();
+            if (isRevoked.getAsBoolean()) {
+                throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has abandoned the request");
+            }
+
+            if (!node.engine().shard(EXTENSION_SHARD).isServed()) {
+                throw new SynapException(ErrorCode.SHARD_MOVING);
+            }
+            mayHaveWritten = command.writes();
+            return running.handler(command).handle(request);
+        } catch (SynapClientException | SynapException e) {
+            throw mapMigrationError(e, mayHaveWritten);
         }
-        return running.handler(command).handle(request);
+    }
+
+    /** MOVED and SHARD_MOVING promise that nothing was executed, which holds only for the handler's last call. */
+    private static RuntimeException mapMigrationError(RuntimeException failure, boolean mayHaveWritten) {
+        RuntimeException error = failure instanceof SynapClientException call ? StorageErrorMapper.of(call) : failure;
+        if (error instanceof SynapException known
+                && (known.code() == ErrorCode.MOVED || known.code() == ErrorCode.SHARD_MOVING)) {
+            return mayHaveWritten
+                    ? ShardNotServedException.unknownOutcome()
+                    : new SynapException(ErrorCode.SHARD_MOVING);
+        }
+        return failure;
     }
 
     /**

@@ -81,7 +81,12 @@ final class MatrixRowRunner implements AutoCloseable {
         if (mover != null && (socket == null || received > 0)) {
             mover.start(row.shardNames());
         }
-        expect(step, send(step, client), client);
+        JsonNode reply = send(step, client);
+        // After an unknown outcome, the later steps check the effect.
+        if (!client.topology().has(Topology.UNKNOWN_OUTCOME)
+                || !reply.path("refusal").asText().contains("has moved during the request")) {
+            expect(step, reply, client);
+        }
     }
 
     static String requestOf(String step) {
@@ -215,7 +220,12 @@ final class MatrixRowRunner implements AutoCloseable {
         if (mover != null && received == 0) {
             mover.awaitEnd();
         }
-        assertThat(trySubscribe(client, how).path("success").asBoolean())
+        JsonNode reply = trySubscribe(client, how);
+        if (mover != null && reply.path("code").asText().equals("SHARD_MOVING")) {
+            mover.awaitEnd();
+            reply = trySubscribe(client, how);
+        }
+        assertThat(reply.path("success").asBoolean())
                 .as("the subscription is accepted")
                 .isTrue();
     }

@@ -22,6 +22,7 @@ enum Topology {
     static final Map<String, String> DIFFERENCES = readTable(Path.of("../docs/reference/topologies.md"));
 
     static final String RETRY = "retry";
+    static final String UNKNOWN_OUTCOME = "unknown-outcome";
     static final String RESUBSCRIBE = "resubscribe";
     static final String REDIS_REDIRECT = "redis-redirect";
 

@@ -34,7 +34,7 @@ class TopologyMatrixTest {
 
     @Test
     void everyDifferenceOfTheManualIsTested() {
-        Set<String> tested = new HashSet<>(Set.of(Topology.RETRY, Topology.RESUBSCRIBE));
+        Set<String> tested = new HashSet<>(Set.of(Topology.RETRY, Topology.UNKNOWN_OUTCOME, Topology.RESUBSCRIBE));
         lines(Part.DIFFERS).forEach(tested::add);
         lines(Part.COMPARE)
                 .filter(step -> step.contains(" | "))
