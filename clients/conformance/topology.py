@@ -32,13 +32,15 @@ class ShardMover:
         self.moves = 0
         self.lock = asyncio.Lock()
         """Held during a migration."""
+        self._queue = asyncio.Lock()
+        """Migrations wait here, so that a failover gets the lock after at most one of them."""
         self._in_second_group: set[int] = set()
 
     async def move(self, name: str) -> None:
         """Migrates the shard of a name to the other group."""
         tag = re.search(r"\{(.+?)\}", name)
         shard = binascii.crc_hqx((tag[1] if tag else name).encode(), 0) % _SLOTS // _SLOTS_PER_SHARD
-        async with self.lock:
+        async with self._queue, self.lock:
             group = 1 if shard in self._in_second_group else 2
             if isinstance(result := await self.server.command("cluster.move", {"shard": shard, "group": group}), Error):
                 raise Failure(f"shard {shard} has not moved to group {group}: {result}")

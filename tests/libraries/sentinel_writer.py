@@ -3,6 +3,8 @@
 Usage: python3 sentinel_writer.py KEY SENTINEL_PORT...
 """
 
+# mypy: allow-untyped-calls
+
 import sys
 import time
 

@@ -192,7 +192,7 @@ function execute(request: Request, call: CommandOptions): unknown {
       open(id, (emit, options) =>
         synap.rooms.follow(room, (each) => emit(textOf(each)), { ...options, from: 'first' }),
       ),
-    watch: () => open(id, (emit, options) => synap.kv.watch(key, (each) => emit(each.value), options)),
+    watch: () => open(id, (emit, options) => synap.kv.watch(key, (each) => emit(each.value ?? null), options)),
     subscribe: () =>
       open(id, (emit, options) => synap.pubsub.subscribe(request.channel, (each) => emit(textOf(each)), options)),
     worker: () => startWorker(synap, request),

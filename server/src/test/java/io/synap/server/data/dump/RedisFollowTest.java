@@ -123,10 +123,9 @@ final class RedisFollowTest extends RedisMigrationFixture {
         }
         redis.run("XADD x 1 f 1", "XADD x IDMP p i * f 2", "XADD x IDMP p i MAXLEN ~ 0 * f duplicate");
         redis.run("XGROUP CREATE x g 0", "XREADGROUP GROUP g c0 STREAMS x >", "XDELEX x DELREF IDS 1 1");
-        redis.run(
-                "SET s 1",
-                "SET s get IFDEQ "
-                        + RedisSampleData.strings(theirs.call("DIGEST", "s")).getFirst());
+        redis.run("SET s 1");
+        redis.run("SET s get IFDEQ "
+                + RedisSampleData.strings(theirs.call("DIGEST", "s")).getFirst());
         redis.run("SET s short IFEQ get GET", "MSETEX 2 a 1 b 2 EXAT 4000000000", "DELEX a");
         redis.run("SET long " + "abc".repeat(100_001), "SET medium " + "vwxyz".repeat(9000));
         for (String operator : List.of("DIFF", "DIFF1", "ANDOR", "ONE")) {
@@ -216,7 +215,8 @@ final class RedisFollowTest extends RedisMigrationFixture {
         theirs.call("FUNCTION", "LOAD", LIBRARY);
         redis.run("COPY long:list {b}list", "COPY stream:groups {b}x", "COPY hash {b}hash DB 15");
         ShardGroupCluster groups = startShardGroups();
-        assertThat(start("import", url(""), "--state", folder.resolve("state")).result())
+        assertThat(start("import", "redis", url(""), "--state", folder.resolve("state"))
+                        .result())
                 .endsWith("skipped 0 [0]");
         RedisSampleData.assertSame(contentOf(groups), replicated(theirs));
         assertThat(groups.call(2, "FCALL", "one", "1", "b")).asString().isEqualTo("1");
