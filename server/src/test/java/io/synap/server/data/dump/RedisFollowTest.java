@@ -225,7 +225,6 @@ final class RedisFollowTest extends RedisMigrationFixture {
         redis.run("MSET {a}1 1 {b}1 1 {a}2 2 {b}2 2", "DEL {a}1 {b}1 {b}missing", "MSETNX {a}3 1 {b}3 1 {a}3 2");
         redis.run("MSETEX 3 {b}4 1 {a}4 1 {b}4 2 NX EXAT 4000000000", "MSETEX 2 {a}4 5 {b}2 5 XX KEEPTTL");
         redis.run("MULTI", "INCR a", "XACKDEL {b}x billing DELREF IDS 1 5-1", "SELECT 15", "INCR a", "INCR b", "EXEC");
-        redis.run("SWAPDB 0 15");
         assertThat(follow.stop()).contains(COMPLETE);
         RedisSampleData.assertSame(contentOf(groups), replicated(theirs));
 
@@ -235,6 +234,10 @@ final class RedisFollowTest extends RedisMigrationFixture {
         assertThat(follow.result())
                 .contains("Synap refuses RENAME a: CROSSSLOT")
                 .endsWith("[1]");
+
+        follow = followAgain(groups);
+        redis.run("SWAPDB 0 15");
+        assertThat(follow.result()).contains("Synap refuses SWAPDB").endsWith("[1]");
 
         follow = followAgain(groups);
         groups.move("a", 2);
