@@ -113,10 +113,12 @@ export class QueueWorker extends LeaseWorker<Delivery> {
     return this.#roundTrip();
   }
 
-  protected override release(): Promise<void> {
+  /** Closing the subscription releases only its own deliveries, and not those from before a shard migration. */
+  protected override async release(receipts: string[]): Promise<void> {
     this.#unwatch?.();
     this.#subscription?.close();
-    return this.#roundTrip();
+    await this.#roundTrip();
+    if (this.synap.state === 'connected') await super.release(receipts);
   }
 
   /** Commands are executed in order: with this answer, the server has executed the earlier ones. */

@@ -70,9 +70,9 @@ final class InHand<T> {
         long id = delivery.messageId();
         Held<T> existing = inFlight.get(id);
         if (existing != null) {
-            boolean isHandlerHung =
-                    existing.state == Held.State.RUNNING && System.nanoTime() - existing.startedNanos > leaseMaxNanos;
-            if (isSameMessage(existing.delivery, delivery) && existing.state != Held.State.WAITING && !isHandlerHung) {
+            if (isSameMessage(existing.delivery, delivery)
+                    && existing.state != Held.State.WAITING
+                    && !isHandlerHung(existing)) {
                 adoptRedelivery(existing, delivery.receipt(), leaseEndsNanos);
                 // A higher delivery count shows that the server has already counted the running attempt as failed.
                 existing.isFailureCounted = delivery.deliveryCount() > existing.delivery.deliveryCount();
@@ -95,6 +95,10 @@ final class InHand<T> {
      */
     private static boolean isSameMessage(Delivery<?> one, Delivery<?> other) {
         return one.received().publishedMillis == other.received().publishedMillis;
+    }
+
+    private boolean isHandlerHung(Held<T> item) {
+        return item.state == Held.State.RUNNING && System.nanoTime() - item.startedNanos > leaseMaxNanos;
     }
 
     private static void adoptRedelivery(Held<?> item, String receipt, long leaseEndsNanos) {
@@ -164,10 +168,13 @@ final class InHand<T> {
         markLeasesVerified();
     }
 
-    /** The messages whose leases must be checked before handlers may start again. */
+    /**
+     * The messages whose leases must be checked before handlers may start again. The check extends a lease, so it omits
+     * those of hung handlers.
+     */
     synchronized List<Held<T>> unverifiedLeases() {
         return inFlight.values().stream()
-                .filter(each -> !each.leaseLost && each.state != Held.State.DONE)
+                .filter(each -> !each.leaseLost && each.state != Held.State.DONE && !isHandlerHung(each))
                 .toList();
     }
 
