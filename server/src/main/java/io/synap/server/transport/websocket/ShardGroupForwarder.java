@@ -148,19 +148,19 @@ final class ShardGroupForwarder {
     }
 
     /**
-     * Cancels a request that is still queued here, and returns whether it did. A retry is not cancelled, because its
-     * first attempt may have been executed and the leader may hold its result.
+     * Cancels a request that is still queued here, and returns whether it did. A retry is not cancelled here, because
+     * its first attempt may have been executed and the leader may hold its result.
      *
-     * @throws LeaderRequiredException if the request is in flight, so that the cancel is forwarded to the same node
+     * @throws LeaderRequiredException if the request is in flight or a retry, so that the cancel follows it
      */
     boolean tryCancelQueued(WebSocketCommandCall target, WebSocketCommandCall cancel) {
         ForwardedRequest request = requests.get(target.requestNumber());
-        if (request != null && request.link != null) {
+        if (request == null) {
+            return false;
+        }
+        if (request.link != null || target.isRetry()) {
             cancel.cancelTargetNumber = target.requestNumber();
             throw new LeaderRequiredException();
-        }
-        if (request == null || target.isRetry()) {
-            return false;
         }
         failRequest(target.requestNumber(), ErrorCode.CANCELLED);
         return true;
@@ -261,12 +261,13 @@ final class ShardGroupForwarder {
         }
     }
 
+    /** The cancel of a queued retry stays queued until that retry is sent, executed locally or failed. */
     private void routeCancel(ForwardedRequest cancel, long now) {
         ForwardedRequest target = requests.get(cancel.call.cancelTargetNumber);
-        if (target == null || target.link == null) {
-            tryExecuteLocally(cancel);
-        } else {
+        if (target != null && target.link != null) {
             trySend(cancel, target.link, now);
+        } else if (target == null || !target.call.isRetry()) {
+            tryExecuteLocally(cancel);
         }
     }
 

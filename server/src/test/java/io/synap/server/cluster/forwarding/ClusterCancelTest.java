@@ -213,6 +213,18 @@ class ClusterCancelTest {
         assertOneOutcome(readByIds(second, 2), 1, false);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"{near}queued", "{far}queued"})
+    void cancelEndsARetryThatWaitsForItsLink(String key) throws Exception {
+        JsonWebSocketClient socket = cluster.socket(follower, "/ws");
+        socket.sendMessage("{'command':'list.blpop','request_id':1,'session':'" + "4".repeat(32)
+                + "','number':1,'attempt':2,'payload':{'keys':['" + key + "'],'wait_ms':20000}}");
+        cancel(socket, 1);
+
+        assertCancelled(socket, 1);
+        awaitWaiters(key, 0);
+    }
+
     @Test
     void blockingPopEndsEvenIfCancelReplyIsLost() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
