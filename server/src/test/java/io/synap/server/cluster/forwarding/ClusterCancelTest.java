@@ -215,14 +215,15 @@ class ClusterCancelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{near}queued", "{far}queued"})
-    void cancelEndsARetryThatWaitsForItsLink(String key) throws Exception {
+    void cancelledRetryThatWaitsForItsLinkTakesNoLaterItem(String key) throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         socket.sendMessage("{'command':'list.blpop','request_id':1,'session':'" + "4".repeat(32)
                 + "','number':1,'attempt':2,'payload':{'keys':['" + key + "'],'wait_ms':20000}}");
         cancel(socket, 1);
+        socket.send("list.rpush", "{'key':'" + key + "','values':['item']}");
 
-        assertCancelled(socket, 1);
-        awaitWaiters(key, 0);
+        assertThat(readByIds(socket, 3)).containsKeys("1", "connection.cancel", "list.rpush");
+        assertThat(popLeftover(key)).isTrue();
     }
 
     @Test
