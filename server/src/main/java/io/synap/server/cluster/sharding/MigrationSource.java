@@ -251,13 +251,18 @@ final class MigrationSource {
             log.retentionHolds().hold(holdName, tailer.startPosition().segment());
             sendImageAndHistoryFiles();
             sendAndLoad(MigrationTarget.THEN_LOAD);
-            long sentBytes = Long.MAX_VALUE;
-            for (int round = 0; round < ROUNDS_MAX && sentBytes > CUTOVER_BYTES_MAX; round++) {
-                sentBytes = addReadableOperations(tailer, Long.MAX_VALUE);
-                sendAndLoad(MigrationTarget.THEN_LOAD);
+            catchUp(tailer);
+            long cutoverStartNanos;
+            long lastSequence;
+            try (CutoverGate.Permit _ = node.groups().cutoverGate().drain(shardIndex)) {
+                // Other writes have continued during the drain, and their backlog must not lengthen the cutover.
+                if (addReadableOperations(tailer, Long.MAX_VALUE) > CUTOVER_BYTES_MAX) {
+                    catchUp(tailer);
+                }
+                cutoverStartNanos = node.scheduler().nanoTime();
+                lastSequence = startCutover(initialPlacement, leaving);
             }
-            long cutoverStartNanos = node.scheduler().nanoTime();
-            awaitAndAddOperationsUntil(tailer, startCutover(initialPlacement, leaving));
+            awaitAndAddOperationsUntil(tailer, lastSequence);
             sendAndLoad(MigrationTarget.THEN_SERVE);
             LOG.info(
                     "shard {} has moved to group {}; its requests waited for {} ms",
@@ -269,19 +274,25 @@ final class MigrationSource {
         }
     }
 
+    private void catchUp(WalTailer tailer) throws IOException, InterruptedException {
+        long sentBytes = Long.MAX_VALUE;
+        for (int round = 0; round < ROUNDS_MAX && sentBytes > CUTOVER_BYTES_MAX; round++) {
+            sentBytes = addReadableOperations(tailer, Long.MAX_VALUE);
+            sendAndLoad(MigrationTarget.THEN_LOAD);
+        }
+    }
+
     /** Starts the cutover by committing {@code LEAVING}, and returns the shard's final sequence. */
     private long startCutover(ShardPlacement initialPlacement, ShardPlacement leaving)
             throws IOException, InterruptedException {
         Shard shard = node.engine().shard(shardIndex);
         long[] lastSequence = new long[1];
-        try (CutoverGate.Permit _ = node.groups().cutoverGate().drain(shardIndex)) {
-            committer.commit(-1L, operations -> {
-                checkCanMigrate(initialPlacement);
-                checkFeatureLevelUnchanged();
-                operations.execute(shardIndex, new ShardControlOperation.SetPlacement(leaving));
-                lastSequence[0] = shard.sequence();
-            });
-        }
+        committer.commit(-1L, operations -> {
+            checkCanMigrate(initialPlacement);
+            checkFeatureLevelUnchanged();
+            operations.execute(shardIndex, new ShardControlOperation.SetPlacement(leaving));
+            lastSequence[0] = shard.sequence();
+        });
         return lastSequence[0];
     }
 
