@@ -42,7 +42,8 @@ final class ChangeFeedAcrossGroupsTest {
                 folder,
                 "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), KEY),
                 "auth.token_secret_file=" + Files.writeString(folder.resolve("secret"), "secret".repeat(8)),
-                "persistence.segment_bytes=1mb", "feed.pending_bytes_max=64kb");
+                "persistence.segment_bytes=1mb",
+                "feed.pending_bytes_max=64kb");
         groups.authorize("Bearer " + KEY);
         groups.join();
     }
