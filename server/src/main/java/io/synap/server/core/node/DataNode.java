@@ -350,9 +350,10 @@ public final class DataNode {
                     .filter(listener -> listener.shard() == shard)
                     .forEach(listener -> listener.action().run());
             ShardPlacement placement = shards[shard].placement();
-            if (placement.state() == ShardPlacement.State.AWAY || placement.isSuperseded()) {
+            if (!placement.isOwned() || placement.isSuperseded()) {
                 // The shard has migrated away, or another group has taken it over. Wake the blocked clients, so that
-                // their next attempt is redirected to the owner.
+                // their next attempt is redirected to the owner. A shard that returns before its migration is
+                // confirmed skips AWAY, so ARRIVING counts too.
                 waiters.wakeAll(shard);
             }
         } else {
