@@ -82,9 +82,11 @@ final class MatrixRowRunner implements AutoCloseable {
             mover.start(row.shardNames());
         }
         JsonNode reply = send(step, client);
-        // After an unknown outcome, the later steps check the effect.
-        if (!client.topology().has(Topology.UNKNOWN_OUTCOME)
-                || !reply.path("refusal").asText().contains("has moved during the request")) {
+        if (client.topology().has(Topology.UNKNOWN_OUTCOME)
+                && reply.path("refusal").asText().contains("has moved during the request")) {
+            // The retry may be refused as a duplicate, so the later steps check the effect.
+            var _ = send(step, client);
+        } else {
             expect(step, reply, client);
         }
     }
