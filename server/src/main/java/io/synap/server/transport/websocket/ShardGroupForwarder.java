@@ -297,6 +297,13 @@ final class ShardGroupForwarder {
             }
             return;
         }
+        long remoteShards = request.shards & ~topology.servedShards();
+        if (remoteShards != 0
+                && topology.servingGroup(request.shard) == topology.ownGroup()
+                && areInFlightElsewhere(remoteShards, null)) {
+            // The request spans groups. Here it would wait for the long polls on its other shards.
+            request.shard = Long.numberOfTrailingZeros(remoteShards);
+        }
         // Group 0 means that no group is known to serve the shard, so the request stays queued.
         int group = topology.servingGroup(request.shard);
         if (group == topology.ownGroup()) {
@@ -357,11 +364,22 @@ final class ShardGroupForwarder {
                                         && !other.call.mayWait()));
     }
 
+    /** An earlier long poll does not count: if its own shard has stayed, the other node never returns it. */
+    private boolean mustAwaitReturns(ForwardedRequest request, ForwardingLinkClient link, long reopened) {
+        return (link.inFlightShardMask & reopened) != 0
+                && hasRequestBefore(
+                        Long.MAX_VALUE,
+                        other -> other.link == link
+                                && (other.shards & reopened) != 0
+                                && (!other.call.mayWait()
+                                        || other.call.requestNumber() > request.call.requestNumber()));
+    }
+
     private void trySend(ForwardedRequest request, ForwardingLinkClient link, long now) {
         // After returning a request, the other node "closes" its shards and returns all later requests for them. They
         // may be reopened only when none of those is in flight any more.
         long reopened = link.closedShardMask & request.shards;
-        if (mustAwaitOtherLinks(request, link) || (link.inFlightShardMask & reopened) != 0) {
+        if (mustAwaitOtherLinks(request, link) || mustAwaitReturns(request, link, reopened)) {
             return;
         }
         link.closedShardMask &= ~reopened;

@@ -128,8 +128,8 @@ class RemoteCommandsTest {
         try (JsonWebSocketClient socket = groups.socket(1, null)) {
             socket.send("list.blpop", "{'keys':['{b}empty'],'wait_ms':60000}");
             socket.send("list.blpop", "{'keys':['{c}empty'],'wait_ms':60000}");
-            CompletableFuture<Void> moves =
-                    CompletableFuture.runAsync(() -> List.of(2, 3, 1).forEach(group -> groups.move("{j}", group)));
+            CompletableFuture<Void> moves = CompletableFuture.runAsync(
+                    () -> List.of(2, 3, 1, 3, 2, 1, 2, 1, 3, 1).forEach(group -> groups.move("{j}", group)));
             for (int round = 0; round < 3 || !moves.isDone(); round++) {
                 keys.forEach(key -> socket.send("kv.set", "{'key':'" + key + "','value':'v'}"));
                 socket.send("kv.mget", body);
