@@ -350,7 +350,7 @@ public final class DataNode {
                     .filter(listener -> listener.shard() == shard)
                     .forEach(listener -> listener.action().run());
             ShardPlacement placement = shards[shard].placement();
-            if (!placement.isOwned() || placement.isSuperseded()) {
+            if (!placement.isOwned()) {
                 // The shard has migrated away, or another group has taken it over. Wake the blocked clients, so that
                 // their next attempt is redirected to the owner. A shard that returns before its migration is
                 // confirmed skips AWAY, so ARRIVING counts too.

@@ -12,11 +12,13 @@ import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -62,6 +64,22 @@ final class MigrationSourceTest {
         raiseLevel(FeatureLevel.SUPERSEDED_SHARDS);
         resumeCutover(copy);
         assertThat(copy.placement().isSuperseded()).isTrue();
+    }
+
+    @Test
+    void blockedClientIsWokenWhenItsShardReturnsBeforeTheMigrationIsConfirmed() throws Exception {
+        int shard = TestCluster.shardOf("returned");
+        try (RespClient client = new RespClient(server.respPort())) {
+            client.send("BLPOP", "returned", "0");
+            Eventually.until(() -> node.waiters().waiterCount(shard) == 1);
+
+            ShardMigrationCommitter committer = new ShardMigrationCommitter(node);
+            ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
+            committer.setPlacement(shard, ShardPlacement.INITIAL, leaving);
+            committer.setPlacement(shard, leaving, new ShardPlacement(State.ARRIVING, 2, 1));
+
+            Eventually.within(Duration.ofSeconds(20), () -> node.waiters().waiterCount(shard) == 0);
+        }
     }
 
     private void raiseLevel(int level) {
