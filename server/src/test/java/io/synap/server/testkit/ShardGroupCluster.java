@@ -20,6 +20,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -141,7 +142,13 @@ public class ShardGroupCluster extends TestCluster {
 
     /** Moves the shard of a name. */
     public void move(String name, int to) {
-        assertThat(tryMove(name, to)).startsWith("200 ");
+        AtomicReference<String> reply = new AtomicReference<>("");
+        // A target serves its shard shortly before the source accepts the next migration.
+        Eventually.until(() -> {
+            reply.set(tryMove(name, to));
+            return !reply.get().matches(".*is moving to group \\d+; retry later.*");
+        });
+        assertThat(reply.get()).startsWith("200 ");
     }
 
     public String tryMove(String name, int to) {

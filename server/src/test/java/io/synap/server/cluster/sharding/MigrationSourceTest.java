@@ -71,6 +71,7 @@ final class MigrationSourceTest {
         int shard = TestCluster.shardOf("returned");
         try (RespClient client = new RespClient(server.respPort())) {
             client.send("BLPOP", "returned", "0");
+            client.flush();
             Eventually.until(() -> node.waiters().waiterCount(shard) == 1);
 
             ShardMigrationCommitter committer = new ShardMigrationCommitter(node);
