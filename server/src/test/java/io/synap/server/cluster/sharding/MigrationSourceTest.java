@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.engine.Shard;
+import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.raft.ClusterMember;
@@ -12,15 +13,15 @@ import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,18 +70,20 @@ final class MigrationSourceTest {
     @Test
     void blockedClientIsWokenWhenItsShardReturnsBeforeTheMigrationIsConfirmed() throws Exception {
         int shard = TestCluster.shardOf("returned");
-        try (RespClient client = new RespClient(server.respPort())) {
-            client.send("BLPOP", "returned", "0");
-            client.flush();
-            Eventually.until(() -> node.waiters().waiterCount(shard) == 1);
+        AtomicBoolean isWoken = new AtomicBoolean();
+        var _ = node.waiters()
+                .add(
+                        DataTypeStore.Kind.KEY,
+                        List.of("returned".getBytes(StandardCharsets.UTF_8)),
+                        _ -> isWoken.set(true),
+                        () -> false);
 
-            ShardMigrationCommitter committer = new ShardMigrationCommitter(node);
-            ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
-            committer.setPlacement(shard, ShardPlacement.INITIAL, leaving);
-            committer.setPlacement(shard, leaving, new ShardPlacement(State.ARRIVING, 2, 1));
+        ShardMigrationCommitter committer = new ShardMigrationCommitter(node);
+        ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
+        committer.setPlacement(shard, ShardPlacement.INITIAL, leaving);
+        committer.setPlacement(shard, leaving, new ShardPlacement(State.ARRIVING, 2, 1));
 
-            Eventually.within(Duration.ofSeconds(20), () -> node.waiters().waiterCount(shard) == 0);
-        }
+        assertThat(isWoken).isTrue();
     }
 
     private void raiseLevel(int level) {

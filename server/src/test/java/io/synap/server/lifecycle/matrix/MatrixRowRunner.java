@@ -84,8 +84,8 @@ final class MatrixRowRunner implements AutoCloseable {
         JsonNode reply = send(step, client);
         if (client.topology().has(Topology.UNKNOWN_OUTCOME)
                 && reply.path("refusal").asText().contains("has moved during the request")) {
-            // The retry may be refused as a duplicate, so the later steps check the effect.
-            var _ = send(step, client);
+            // The retry sets the variables. It may be refused as a duplicate, so the later steps check the effect.
+            var _ = passes(step, send(step, client));
         } else {
             expect(step, reply, client);
         }
