@@ -79,6 +79,7 @@
     <version.jedis>6.0.0</version.jedis>
     <version.jline>3.30.6</version.jline>
     <version.json-schema-validator>1.5.9</version.json-schema-validator>
+    <version.jose4j>0.9.7</version.jose4j>
     <version.jspecify>1.0.1</version.jspecify>
     <version.jtokkit>1.1.0</version.jtokkit>
     <version.junit>6.1.3</version.junit>
@@ -267,6 +268,11 @@
         <groupId>io.vertx</groupId>
         <artifactId>vertx-auth-jwt</artifactId>
         <version>${version.vertx}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bitbucket.b_c</groupId>
+        <artifactId>jose4j</artifactId>
+        <version>${version.jose4j}</version>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>

@@ -171,6 +171,7 @@ public enum ErrorCode {
             "TRYAGAIN",
             "the command needs a feature level that not all members of the cluster have confirmed; upgrade them"),
     SHARD_MOVING(Kind.UNAVAILABLE, 503, "TRYAGAIN", "the shard moves to another group of the cluster; retry later"),
+    ISSUER_UNAVAILABLE(Kind.UNAVAILABLE, 503, "TRYAGAIN", "the identity provider's keys are unavailable; retry later"),
     NO_LEADER(Kind.UNAVAILABLE, 503, "CLUSTERDOWN", "the cluster has no leader; retry later"),
     TOO_MANY_SESSIONS(Kind.UNAVAILABLE, 503, "BUSY", "the maximum number of sessions is reached; retry later"),
     TOO_MANY_CONNECTIONS(Kind.UNAVAILABLE, 503, "ERR", "max number of clients reached"),

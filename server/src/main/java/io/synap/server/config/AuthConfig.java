@@ -33,7 +33,9 @@ public record AuthConfig(
         String auditRoom,
 
         @Setting(value = "100000", range = "1..100000000", about = "Maximum number of events in the audit log.")
-        int auditEventsMax) {
+        int auditEventsMax,
+
+        OidcConfig oidc) {
     /**
      * The environment variable that holds the administrator API key. The key is not a setting, because settings can be
      * read back.

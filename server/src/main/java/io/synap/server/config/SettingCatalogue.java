@@ -224,8 +224,11 @@ final class SettingCatalogue {
         if (component.getName().equals("redactionPatterns")) {
             return MapSettingType.PATTERNS;
         }
+        if (component.getName().equals("grants")) {
+            return MapSettingType.GRANTS;
+        }
         if (component.getDeclaringRecord() == RealtimeConfig.class) {
-            return component.getName().equals("grants") ? MapSettingType.GRANTS : MapSettingType.NAMESPACES;
+            return MapSettingType.NAMESPACES;
         }
         if (component.getDeclaringRecord() == AiConfig.class) {
             return MapSettingType.PROVIDERS;

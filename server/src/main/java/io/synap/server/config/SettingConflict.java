@@ -34,6 +34,7 @@ record SettingConflict(List<String> paths, String message) {
         checkCluster(config, conflicts);
         conflicts.addAll(config.grid().conflicts(config));
         conflicts.addAll(config.logs().ai().conflicts());
+        conflicts.addAll(config.auth().oidc().conflicts());
         conflicts.addAll(config.realtime().conflicts(config.auth()));
         config.logs().redactionPatterns().forEach((name, regex) -> {
             try {

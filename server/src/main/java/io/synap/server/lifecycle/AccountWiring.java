@@ -10,11 +10,15 @@ import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.control.account.JwtCodec;
 import io.synap.server.control.account.SecretFile;
 import io.synap.server.control.account.SystemRecordAccountStore;
+import io.synap.server.control.account.oidc.OidcTokenVerifier;
 import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.AuditLog;
+import io.synap.server.core.socket.ProxyEnvironment;
 import io.synap.server.data.audit.RoomAuditLog;
+import io.synap.server.lifecycle.network.HttpDocumentFetcher;
+import io.synap.server.lifecycle.network.LogSourceSockets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -37,6 +41,10 @@ final class AccountWiring {
                     + "=KEY', elsewhere with this variable or auth.admin_key_file. Or start the server on 127.0.0.1"
                     + " without proxies and run './synap user add'. auth.enabled: false lets everybody in";
 
+    private static final String NO_ADMINISTRATOR_MESSAGE =
+            "auth.oidc.issuer: every client must log in, and the server has no administrator. Set "
+                    + AuthConfig.ADMIN_KEY_VARIABLE + " or auth.admin_key_file";
+
     private AccountWiring() {}
 
     /** Starts the audit log with its metric. */
@@ -50,15 +58,19 @@ final class AccountWiring {
     }
 
     /** @throws IOException if a secret cannot be read, or is too short */
-    static AccountAuthenticator open(SynapConfig config, DataNode node, AuditLog audit, Clock clock)
+    static AccountAuthenticator open(
+            SynapConfig config, DataNode node, AuditLog audit, MetricSourceRegistry telemetry, Clock clock)
             throws IOException {
         SecureRandom random = new SecureRandom();
         AuthConfig auth = config.auth();
+        auth.oidc().ensureComplete(auth.enabled());
+        boolean hasProvider = auth.oidc().issuer().isPresent();
+        boolean mayBeOpen = config.isLoopbackOnly() && !hasProvider;
         AccountAuthenticator accounts = new AccountAuthenticator(
                 new SystemRecordAccountStore(node),
                 new JwtCodec(tokenSecret(config, random), auth.tokenSeconds(), auth.tokenSecondsMax(), clock),
                 adminKey(auth),
-                config.isLoopbackOnly(),
+                mayBeOpen,
                 audit,
                 auth.auditRoom(),
                 clock,
@@ -66,16 +78,32 @@ final class AccountWiring {
         accounts.setNamespaces(config.realtime().readNamespaces());
         // A replica receives its accounts through replication, and refuses logins until then.
         boolean isPrimary = node.role() == ReplicationRole.PRIMARY;
-        if (isPrimary && auth.enabled() && !config.isLoopbackOnly() && !accounts.hasAccounts()) {
+        if (isPrimary && auth.enabled() && !mayBeOpen && !accounts.hasAccounts()) {
             accounts.close();
-            throw new ConfigException(List.of(NO_USERS_MESSAGE));
+            throw new ConfigException(List.of(hasProvider ? NO_ADMINISTRATOR_MESSAGE : NO_USERS_MESSAGE));
+        }
+        if (hasProvider) {
+            accounts.setIdentityProvider(identityProvider(auth, node, telemetry, clock));
         }
         return accounts;
+    }
+
+    private static OidcTokenVerifier identityProvider(
+            AuthConfig auth, DataNode node, MetricSourceRegistry telemetry, Clock clock) {
+        LogSourceSockets sockets = new LogSourceSockets(node, new ProxyEnvironment(System.getenv()));
+        OidcTokenVerifier verifier =
+                new OidcTokenVerifier(auth.oidc(), auth.tokenSecondsMax(), new HttpDocumentFetcher(sockets), clock);
+        telemetry.add(families -> families.counter(
+                "oidc_fetch_failures_total",
+                "Failed fetches of the identity provider's keys.",
+                points -> points.add(verifier.failedFetches())));
+        return verifier;
     }
 
     /** Verifies that the configured secret files are readable and valid. */
     static void check(SynapConfig config) throws IOException {
         AuthConfig auth = config.auth();
+        auth.oidc().ensureComplete(auth.enabled());
         var _ = HookWiring.secret(config.realtime());
         var _ = adminKey(auth);
         if (auth.tokenSecretFile().isPresent()) {

@@ -260,7 +260,8 @@ public final class SynapServer {
         storage.node().onFailure(reason -> stopRequested.countDown());
         RoomAuditLog auditLog = AccountWiring.audit(config.auth(), storage.node(), telemetry);
         audit = auditLog;
-        AccountAuthenticator authenticator = AccountWiring.open(config, storage.node(), auditLog, platform.wallClock());
+        AccountAuthenticator authenticator =
+                AccountWiring.open(config, storage.node(), auditLog, telemetry, platform.wallClock());
         accounts = authenticator;
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
         AdminOperations operations = new AdminOperations(

@@ -5,6 +5,8 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.control.account.AccountIdentity.Client;
+import io.synap.server.control.account.oidc.OidcTokenVerifier;
+import io.synap.server.control.account.oidc.OidcTokenVerifier.VerifiedToken;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
@@ -28,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * {@link AccountDirectory}, which it replaces whenever a record changes. Accounts are modified through
  * {@link AccountWriter}.
  *
- * <p>Keys and tokens are verified on the calling thread. Passwords are slow to hash, so {@link PasswordVerifier} checks
+ * <p>Keys and tokens are verified on the calling thread, unless {@link OidcTokenVerifier} must fetch a key first.
+ * Passwords are slow to hash, so {@link PasswordVerifier} checks
  * them on its own thread and caches successes briefly. Failed attempts go to the audit log.
  *
  * <p>The resulting {@link ClientIdentity} derives its permissions from the current directory, so disabling a user or
@@ -65,6 +68,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private volatile AccountDirectory directory;
     private volatile NamespaceResolver namespaces = NamespaceResolver.NONE;
+    private volatile @Nullable OidcTokenVerifier identityProvider;
 
     /**
      * Loads the accounts.
@@ -108,6 +112,11 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
      */
     public void setNamespaces(NamespaceResolver configured) {
         namespaces = configured;
+    }
+
+    /** Accepts the tokens of an identity provider, and takes ownership of the verifier. */
+    public void setIdentityProvider(OidcTokenVerifier verifier) {
+        identityProvider = verifier;
     }
 
     /** The accounts at this moment. */
@@ -201,7 +210,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             }
 
             @Override
-            public ClientIdentity bearer(String credential, String address) {
+            public @Nullable ClientIdentity bearer(String credential, String address) {
                 return verifyBearer(credential, address, deferred);
             }
 
@@ -212,31 +221,35 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
             @Override
             public CompletionStage<ClientIdentity> login(String user, String password, String address) {
-                return verifyPasswordAsync(user, password, address, deferred);
+                return verifyAsync(user, password, address, deferred);
             }
         };
     }
 
     @Override
-    public ClientIdentity bearer(String credential, String address) {
+    public @Nullable ClientIdentity bearer(String credential, String address) {
         return verifyBearer(credential, address, audit);
     }
 
-    private ClientIdentity verifyBearer(String credential, String address, AuditLog failureLog) {
+    private @Nullable ClientIdentity verifyBearer(String credential, String address, AuditLog failureLog) {
         try {
             ClientIdentity identity = resolveCredential(credential, address);
-            if (identity.isValid()) {
-                return identity;
-            }
-            throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key or token is no longer valid");
+            return identity == null ? null : requireValid(identity);
         } catch (SynapException e) {
             failureLog.record(LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(e.getMessage())));
             throw e;
         }
     }
 
+    private static ClientIdentity requireValid(ClientIdentity identity) {
+        if (!identity.isValid()) {
+            throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key or token is no longer valid");
+        }
+        return identity;
+    }
+
     /** Interprets a bearer credential as the administrator key, an API key or a JWT, in that order. */
-    private ClientIdentity resolveCredential(String credential, String address) {
+    private @Nullable ClientIdentity resolveCredential(String credential, String address) {
         if (issuers.isAdminKey(credential)) {
             return newIdentity(
                     new Client("key:admin", "", issuers.adminKeyIssuerId(), 0), snapshot -> EffectivePermissions.ALL);
@@ -250,11 +263,31 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             return newIdentity(
                     clientOf(key), snapshot -> key.equals(snapshot.key(key.id())) ? snapshot.permissionsOf(key) : null);
         }
+        OidcTokenVerifier provider = identityProvider;
+        if (provider != null && provider.handles(credential)) {
+            VerifiedToken token = provider.verify(credential);
+            return token == null ? null : identityOfProviderToken(token);
+        }
         // A JWT consists of three parts, separated by two dots.
         if (credential.chars().filter(character -> character == '.').count() == 2) {
             return identityOfToken(jwtCodec.verify(credential));
         }
         throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key is unknown");
+    }
+
+    /**
+     * Returns the identity of an identity provider's user. It cannot have the name of an account, because result rooms
+     * and subscribers belong to a name.
+     */
+    private ClientIdentity identityOfProviderToken(VerifiedToken token) {
+        String user = token.user();
+        if (directory.user(user) != null || user.startsWith("key:")) {
+            throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the token's user has the name of an account");
+        }
+        EffectivePermissions permissions = EffectivePermissions.of(token.grants(), user);
+        return newIdentity(
+                new Client(user, "", "", token.acceptedUntilMillis()),
+                snapshot -> snapshot.user(user) == null ? permissions : null);
     }
 
     private Client clientOf(ApiKey key) {
@@ -308,11 +341,24 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     @Override
     public CompletionStage<ClientIdentity> login(String user, String password, String address) {
-        return verifyPasswordAsync(user, password, address, audit);
+        return verifyAsync(user, password, address, audit);
     }
 
-    private CompletionStage<ClientIdentity> verifyPasswordAsync(
+    private CompletionStage<ClientIdentity> verifyAsync(
             String user, String password, String address, AuditLog failureLog) {
+        OidcTokenVerifier provider = identityProvider;
+        if (provider != null && Authenticator.isDefaultUser(user) && provider.handles(password)) {
+            return provider.verifyAfterRefresh(password)
+                    .thenApply(token -> requireValid(identityOfProviderToken(token)))
+                    .whenComplete((_, failure) -> {
+                        if (failure != null
+                                && failure.getCause() instanceof SynapException e
+                                && e.code() == ErrorCode.WRONG_CREDENTIALS) {
+                            failureLog.record(
+                                    LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(e.getMessage())));
+                        }
+                    });
+        }
         return passwordVerifier.run(address, () -> {
             // Check the cache again, so that of many queued logins with the same password only the first computes the
             // hash.
@@ -415,5 +461,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     @Override
     public void close() {
         passwordVerifier.close();
+        OidcTokenVerifier provider = identityProvider;
+        if (provider != null) {
+            provider.close();
+        }
     }
 }

@@ -9,6 +9,7 @@ import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.value.JsonObjectReader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The command by which a client authenticates on an open WebSocket, or renews its token. Confined to one event loop.
@@ -39,18 +40,23 @@ public final class ConnectionLoginHandler {
         if (guest.isValid()) {
             completeLogin(call, session, guest);
         } else if (token != null) {
-            completeLogin(call, session, authenticator.bearer(token, authState.host()));
+            loginAs(call, Authenticator.DEFAULT_USER, token, authenticator.bearer(token, authState.host()));
         } else {
             String user = fields.text(AccountDescriptors.USER);
             String password = fields.text(AccountDescriptors.AUTH_PASSWORD);
-            ClientIdentity cached = authenticator.cachedLogin(user, password, authState.host());
-            if (cached != null) {
-                completeLogin(call, session, cached);
-            } else {
-                call.await(
-                        authenticator.login(user, password, authState.host()),
-                        identity -> completeLogin(call, session, identity));
-            }
+            loginAs(call, user, password, authenticator.cachedLogin(user, password, authState.host()));
+        }
+    }
+
+    /** @param verified null if the credentials must be verified on another thread */
+    private void loginAs(CommandCall call, String user, String password, @Nullable ClientIdentity verified) {
+        SubscriberSession session = call.subscriberSession();
+        if (verified != null) {
+            completeLogin(call, session, verified);
+        } else {
+            call.await(
+                    authenticator.login(user, password, session.authState().host()),
+                    identity -> completeLogin(call, session, identity));
         }
     }
 

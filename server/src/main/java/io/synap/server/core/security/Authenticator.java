@@ -55,7 +55,7 @@ public interface Authenticator {
         return user.isEmpty() || user.equals(DEFAULT_USER);
     }
 
-    /** Authenticates without hashing a password; returns null if {@link #login} is needed. */
+    /** Authenticates without hashing a password or fetching keys; returns null if {@link #login} is needed. */
     default @Nullable ClientIdentity identify(String user, String password, String address) {
         return isDefaultUser(user) ? bearer(password, address) : cachedLogin(user, password, address);
     }
@@ -74,9 +74,11 @@ public interface Authenticator {
     /**
      * Authenticates an API key or a token.
      *
+     * @return null if an identity provider's keys must be fetched first, by {@link #login} as the default user
      * @throws io.synap.protocol.error.SynapException WRONG_CREDENTIALS if it is unknown, expired, or not allowed from
      *     this address
      */
+    @Nullable
     ClientIdentity bearer(String credential, String address);
 
     /** As {@link #login}, if this password was verified recently; null if it was not. */
@@ -84,9 +86,10 @@ public interface Authenticator {
     ClientIdentity cachedLogin(String user, String password, String address);
 
     /**
-     * Verifies a password on another thread. An unknown user takes as long as a wrong password.
+     * Verifies a password on another thread, or the default user's token after fetching the identity provider's keys.
+     * An unknown user takes as long as a wrong password.
      *
-     * @return fails with WRONG_CREDENTIALS, or with OVERLOADED if too many clients log in at once
+     * @return fails with WRONG_CREDENTIALS, ISSUER_UNAVAILABLE, or OVERLOADED if too many clients log in at once
      */
     CompletionStage<ClientIdentity> login(String user, String password, String address);
 

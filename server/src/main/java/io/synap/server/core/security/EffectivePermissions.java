@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EffectivePermissions {
     private static final String USER_PLACEHOLDER = "${user}";
-    private static final String GLOB_CHARACTERS = "\\*?[]";
     /**
      * Matches the wildcards in key and channel patterns. A character class with an escape or an open range can continue
      * past its first closing bracket, so the rest of the pattern counts as part of it. {@code >} and {@code #} are
@@ -260,12 +259,7 @@ public final class EffectivePermissions {
 
     /** Returns the grant's pattern with the escaped user name substituted. */
     private static String patternFor(PermissionGrant grant, String user) {
-        StringBuilder escaped = new StringBuilder();
-        for (int i = 0; i < user.length(); i++) {
-            char character = user.charAt(i);
-            escaped.append(GLOB_CHARACTERS.indexOf(character) < 0 ? "" : "\\").append(character);
-        }
-        return grant.pattern().replace(USER_PLACEHOLDER, escaped);
+        return grant.pattern().replace(USER_PLACEHOLDER, PermissionGrant.escape(user));
     }
 
     @SuppressWarnings("EnumOrdinal") // The index is never persisted, so it may depend on the enum order.

@@ -4,6 +4,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -27,7 +28,9 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
     public static final String DENY_DANGEROUS = "-@dangerous";
 
     private static final String ALL = "*";
-    private static final int RESOURCE_CHARS_MAX = 1024;
+    private static final String GLOB_CHARACTERS = "\\*?[]";
+
+    static final int RESOURCE_CHARS_MAX = 1024;
 
     public PermissionGrant {
         // READ and ADMIN imply INSPECT. Drop a redundant INSPECT, because storing it would require a higher data format
@@ -124,6 +127,18 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
             }
         }
         return remaining;
+    }
+
+    /** Returns a pattern that matches only this text. */
+    static String escape(String text) {
+        // UTF-8 encodes a lone surrogate as '?', which must not become a wildcard.
+        String encodable = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
+        StringBuilder escaped = new StringBuilder();
+        for (int i = 0; i < encodable.length(); i++) {
+            char character = encodable.charAt(i);
+            escaped.append(GLOB_CHARACTERS.indexOf(character) < 0 ? "" : "\\").append(character);
+        }
+        return escaped.toString();
     }
 
     /** The pattern of names. */

@@ -40,8 +40,8 @@ final class HttpAuthenticator {
     }
 
     /**
-     * Sets the identity of the request's client. A password is verified on another thread first; the request is paused
-     * in the meantime.
+     * Sets the identity of the request's client. The request is paused while another thread verifies a password, or
+     * fetches the key of a token.
      *
      * @param onSuccess called when the identity is set
      * @param onFailure called with the reason if authentication fails
@@ -81,7 +81,7 @@ final class HttpAuthenticator {
                 : authenticator;
     }
 
-    /** Sets the identity and returns null, or returns a future if a password must be verified first. */
+    /** Sets the identity and returns null, or returns a future if another thread must verify the credentials. */
     private @Nullable CompletionStage<ClientIdentity> identifyOrStartLogin(HttpServerExchange exchange) {
         exchange.connection.updateSenderFromHeaders(exchange.request().headers());
         ClientIdentity guest = authenticator.guest();
@@ -90,10 +90,11 @@ final class HttpAuthenticator {
         String header = guest.isValid() ? null : exchange.request().getHeader(HeaderNames.AUTHORIZATION);
         if (header == null) {
             String token = guest.isValid() ? null : token(exchange);
-            ClientIdentity identity =
-                    token == null ? guest : verifier(exchange).bearer(token, exchange.clientAddress());
-            authState.identity(identity);
-            exchange.setIdentity(identity);
+            if (token != null) {
+                return authenticate(exchange, BEARER + token, Authenticator.DEFAULT_USER, token);
+            }
+            authState.identity(guest);
+            exchange.setIdentity(guest);
             return null;
         }
         ClientIdentity cached = authState.cachedIdentity(header);
@@ -105,11 +106,11 @@ final class HttpAuthenticator {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "Authorization may occur once");
         }
         if (header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-            setIdentity(
+            return authenticate(
                     exchange,
                     header,
-                    verifier(exchange).bearer(header.substring(BEARER.length()).strip(), exchange.clientAddress()));
-            return null;
+                    Authenticator.DEFAULT_USER,
+                    header.substring(BEARER.length()).strip());
         }
         if (!header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "Authorization must be Bearer or Basic");
@@ -142,8 +143,12 @@ final class HttpAuthenticator {
         if (colon < 0) {
             throw malformed();
         }
-        String user = pair.substring(0, colon);
-        String password = pair.substring(colon + 1);
+        return authenticate(exchange, header, pair.substring(0, colon), pair.substring(colon + 1));
+    }
+
+    /** @param header the key under which the connection caches the identity */
+    private @Nullable CompletionStage<ClientIdentity> authenticate(
+            HttpServerExchange exchange, String header, String user, String password) {
         String host = exchange.clientAddress();
         ClientIdentity cached = verifier(exchange).identify(user, password, host);
         if (cached != null) {
