@@ -5,7 +5,7 @@
 
   const HINT =
     'One per line: RESOURCE:PATTERN=ACTIONS. Resources: kv, queue, stream, pubsub, logs, replay, admin, *. ' +
-    'Actions: read, write, configure, admin, all; inspect for queues; -@dangerous for *.';
+    'Actions: watch, read, write, configure, admin, all; inspect for queues; -@dangerous for *.';
 </script>
 
 <Field

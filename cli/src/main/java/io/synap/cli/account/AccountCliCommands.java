@@ -31,7 +31,7 @@ public final class AccountCliCommands {
     private static final CliParameter<List<String>> GRANTS = CliParameter.texts(
             "--grant RESOURCE=ACTIONS",
             "",
-            "A permission, such as queue:jobs-*=read,write or kv=read; can be repeated. Actions: read, write,"
+            "A permission, such as queue:jobs-*=read,write or kv=read; can be repeated. Actions: watch, read, write,"
                     + " configure, admin, all; inspect for queues; -@dangerous for *.");
     private static final CliParameter<String> ROLE = CliParameter.text("NAME", "name", "");
     private static final CliParameter<String> KEY_NAME = CliParameter.text("NAME", "name", "Describes the key.");

@@ -54,6 +54,11 @@ public final class CommandGroup {
         return declare(Permission.READ, name, summary).flagged(RedisCommandFlag.READONLY);
     }
 
+    /** Declares a read of a room or topic that involves no consumer group. */
+    public CommandSpec watch(String name, String summary) {
+        return read(name, summary).needs(Permission.WATCH);
+    }
+
     /** Declares a command that changes stored data. */
     public CommandSpec write(String name, String summary) {
         return declare(Permission.WRITE, name, summary).flagged(RedisCommandFlag.WRITE);

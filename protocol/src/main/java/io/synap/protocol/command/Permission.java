@@ -6,7 +6,9 @@ import java.util.Locale;
 public enum Permission {
     /** List queues, and show their statistics and messages without consuming. {@link #READ} includes it. */
     INSPECT,
-    /** Read what is stored, or receive what is published. */
+    /** Read and subscribe without consuming, acknowledging or joining a group. {@link #READ} includes it. */
+    WATCH,
+    /** Read what is stored, receive what is published, and consume. */
     READ,
     /** Change values, add messages and events, or publish. */
     WRITE,
@@ -19,7 +21,12 @@ public enum Permission {
 
     /** Whether a client with this permission has the other one too. */
     public boolean includes(Permission other) {
-        return this == other || this == ADMIN || (this == READ && other == INSPECT);
+        return this == other || this == ADMIN || (this == READ && other.isPartOfRead());
+    }
+
+    /** Whether this is a narrower form of {@link #READ}. */
+    public boolean isPartOfRead() {
+        return this == INSPECT || this == WATCH;
     }
 
     /** Returns the name that grants use. */

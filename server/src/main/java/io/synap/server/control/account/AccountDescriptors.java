@@ -49,7 +49,8 @@ public final class AccountDescriptors {
             "kv, queue, stream, pubsub, logs, replay, admin or *, and after a colon a pattern of names, such as"
                     + " kv:shop:*.");
     private static final Field ACTION = string(
-            "action", "read, write, configure, admin or all; inspect for queues; -@dangerous for the resource *.");
+            "action",
+            "watch, read, write, configure, admin or all; inspect for queues; -@dangerous for the resource *.");
     static final Field OLD_PASSWORD =
             string("old_password", "The current password. Users need it to change their own.");
     static final Field NEW_PASSWORD = string("new_password", "The password.");

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.JsonObjectReader;
@@ -28,6 +29,8 @@ final class AccountJson {
 
     private static final Pattern INSPECT_LEVEL_ACTIONS = Pattern.compile(
             "\"actions\":\\[[^]]*(" + Permission.INSPECT.text() + "|" + PermissionGrant.DENY_DANGEROUS + ")");
+
+    private static final Pattern WATCH_ACTION = Pattern.compile("\"actions\":\\[[^]]*" + Permission.WATCH.text());
 
     private AccountJson() {}
 
@@ -115,6 +118,9 @@ final class AccountJson {
      * strings are escaped.
      */
     static int requiredFeatureLevel(String json) {
+        if (WATCH_ACTION.matcher(json).find()) {
+            return FeatureLevel.WATCH_GRANTS;
+        }
         if (INSPECT_LEVEL_ACTIONS.matcher(json).find()) {
             return INSPECT_LEVEL;
         }

@@ -76,6 +76,13 @@ public final class SystemRecordAccountStore implements AccountStore {
     }
 
     @Override
+    public void ensureMembersSupport(int level) {
+        if (node.leaderTracker() != null) {
+            node.featureLevel().use(level, /* isMember= */ true);
+        }
+    }
+
+    @Override
     public void onChange(Consumer<String> listener) {
         records.onChange(listener);
     }

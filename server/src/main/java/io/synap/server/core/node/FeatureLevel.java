@@ -68,6 +68,9 @@ public final class FeatureLevel {
     /** The level from which an idempotency session also remembers the requests that changed nothing. */
     public static final int REMEMBERED_NO_OPS = 8;
 
+    /** The level from which members know the action {@code watch} in accounts and tokens. */
+    public static final int WATCH_GRANTS = 8;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
     /** The system record that stores the level. */

@@ -44,11 +44,11 @@ public final class RedisDatabaseService {
      */
     public long size(EffectivePermissions permissions) {
         long size = access.keys().keyCount();
-        if (permissions.allowsAllClientRooms(Permission.READ)) {
+        if (permissions.allowsAllClientRooms(Permission.WATCH)) {
             return size + node.internalRooms().userRoomCount(access.database());
         }
         for (int index = 0;
-                index < HashSlots.SHARDS && permissions.allowsAny(PermissionDomain.STREAM, Permission.READ);
+                index < HashSlots.SHARDS && permissions.allowsAny(PermissionDomain.STREAM, Permission.WATCH);
                 index++) {
             try {
                 size += roomsVisibleAsKeys(access.openShardOrPlaceholder(index), access.database())

@@ -90,14 +90,14 @@ public final class RoomKeyspaceAdapter {
     }
 
     boolean canSeeAnyRoom() {
-        return permissions.allowsAny(PermissionDomain.STREAM, Permission.READ)
+        return permissions.allowsAny(PermissionDomain.STREAM, Permission.WATCH)
                 || permissions.allowsAny(PermissionDomain.STREAM, Permission.CONFIGURE);
     }
 
     /** Whether the client sees a room as a key. */
     public boolean isVisibleAsKey(StreamRoom room) {
         return !room.isExpired(access.now())
-                && (hasPermission(Permission.READ, room) || hasPermission(Permission.CONFIGURE, room))
+                && (hasPermission(Permission.WATCH, room) || hasPermission(Permission.CONFIGURE, room))
                 && !node.internalRooms().contains(room.database(), room.name());
     }
 
@@ -131,7 +131,7 @@ public final class RoomKeyspaceAdapter {
      */
     public boolean hasVisibleKey(Shard shard, long name, int length) {
         return shard.peek(name, length, access.now()) != 0
-                && permissions.allows(PermissionDomain.KV, Permission.READ, name, length);
+                && permissions.allows(PermissionDomain.KV, Permission.WATCH, name, length);
     }
 
     /**

@@ -18,7 +18,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +76,9 @@ public final class EffectivePermissions {
     private static final int DOMAIN_COUNT = PermissionDomain.values().length;
     private static final int PERMISSION_COUNT = Permission.values().length;
     private static final int NAME_SHOWN_MAX = 128;
+
+    /** Shared, because each connection with a token has its own permissions. */
+    private static final Glob[] NO_PATTERNS = {};
 
     /** Every permission on everything. */
     public static final EffectivePermissions ALL =
@@ -154,6 +159,7 @@ public final class EffectivePermissions {
         this.grants = grants;
         this.user = user;
         this.upperBound = upperBound;
+        Map<PermissionGrant, Glob> compiled = new HashMap<>();
         boolean allowsEverything = true;
         deniesDangerous = grants.stream().anyMatch(PermissionGrant::deniesDangerous)
                 || (upperBound != null && upperBound.deniesDangerous);
@@ -171,11 +177,10 @@ public final class EffectivePermissions {
                 List<Glob> explicitGlobs = new ArrayList<>();
                 boolean denied = deniesDangerous && domain == PermissionDomain.ADMIN && permission == Permission.ADMIN;
                 for (PermissionGrant grant : applicable) {
-                    boolean grantsPermission =
-                            !denied && grant.permissions().stream().anyMatch(granted -> granted.includes(permission));
-                    if (grantsPermission) {
+                    if (!denied && grant.includes(domain, permission)) {
                         allowsAllNames[index] |= grant.pattern().equals("*");
-                        globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
+                        globs.add(compiled.computeIfAbsent(
+                                grant, _ -> new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8))));
                         if (isAdmin || grant.pattern().startsWith(ReservedNames.PREFIX)) {
                             explicitGlobs.add(globs.getLast());
                         }
@@ -187,8 +192,8 @@ public final class EffectivePermissions {
                 allowsAllNames[index] &= !protectsInternalNames(domain);
                 guards[index] = guard != null && guard.appliesToPermission(domain, permission) ? guard : null;
                 allowsAllNames[index] &= guards[index] == null;
-                patterns[index] = globs.toArray(new Glob[0]);
-                explicitPatterns[index] = explicitGlobs.toArray(new Glob[0]);
+                patterns[index] = globs.toArray(NO_PATTERNS);
+                explicitPatterns[index] = explicitGlobs.toArray(NO_PATTERNS);
                 allowsEverything &= allowsAllNames[index];
             }
         }
@@ -343,7 +348,7 @@ public final class EffectivePermissions {
                 return true;
             }
         }
-        return permission != Permission.READ;
+        return !Permission.READ.includes(permission);
     }
 
     /** @throws SynapException NO_PERMISSION unless the client is an administrator, or has a grant that names the internal queue */

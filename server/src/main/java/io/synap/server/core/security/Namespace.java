@@ -35,7 +35,7 @@ public record Namespace(
     /** Whether a non-backend client needs more than a grant of this permission, such as the approval of a hook. */
     public boolean guards(Permission permission) {
         return switch (permission) {
-            case READ -> subscribeHook;
+            case WATCH, READ -> subscribeHook;
             case WRITE -> publishHook || publishers != Publishers.EVERYONE;
             case INSPECT, CONFIGURE, ADMIN -> false;
         };

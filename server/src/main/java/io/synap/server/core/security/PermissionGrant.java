@@ -12,6 +12,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,12 +33,19 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
 
     static final int RESOURCE_CHARS_MAX = 1024;
 
+    /** What WATCH allows in each domain that has it. Reading a key consumes nothing, and neither does inspecting a queue. */
+    private static final Map<PermissionDomain, Permission> WATCH_EQUIVALENTS = Map.of(
+            PermissionDomain.KV, Permission.READ,
+            PermissionDomain.QUEUE, Permission.INSPECT,
+            PermissionDomain.STREAM, Permission.WATCH,
+            PermissionDomain.PUBSUB, Permission.WATCH);
+
     public PermissionGrant {
-        // READ and ADMIN imply INSPECT. Drop a redundant INSPECT, because storing it would require a higher data format
-        // version (feature level).
-        boolean impliesInspect = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
+        // READ and ADMIN imply INSPECT and WATCH. Drop a redundant one, because storing it would require a higher data
+        // format version (feature level).
+        boolean impliesRead = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
         permissions = permissions.stream()
-                .filter(permission -> !impliesInspect || permission != Permission.INSPECT)
+                .filter(permission -> !impliesRead || !permission.isPartOfRead())
                 .collect(Collectors.toUnmodifiableSet());
     }
 
@@ -70,6 +78,10 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
         PermissionGrant grant = new PermissionGrant(resource, permissions, denies);
         if (grant.permissions.contains(Permission.INSPECT) && !domains.contains(PermissionDomain.QUEUE)) {
             throw invalid("inspect is only for the resources queue and *");
+        }
+        if (grant.permissions.contains(Permission.WATCH)
+                && domains.stream().noneMatch(WATCH_EQUIVALENTS::containsKey)) {
+            throw invalid("watch is only for the resources stream, pubsub, queue, kv and *");
         }
         return grant;
     }
@@ -119,6 +131,9 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
         List<PermissionGrant> remaining = new ArrayList<>();
         for (PermissionDomain domain : domains()) {
             Set<Permission> domainPermissions = new HashSet<>(permissions);
+            if (!WATCH_EQUIVALENTS.containsKey(domain)) {
+                domainPermissions.remove(Permission.WATCH);
+            }
             if (domain != PermissionDomain.QUEUE) {
                 domainPermissions.remove(Permission.INSPECT);
             }
@@ -139,6 +154,15 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
             escaped.append(GLOB_CHARACTERS.indexOf(character) < 0 ? "" : "\\").append(character);
         }
         return escaped.toString();
+    }
+
+    /** Whether the grant's actions include a permission in one of its domains. */
+    boolean includes(PermissionDomain domain, Permission needed) {
+        Permission equivalent = WATCH_EQUIVALENTS.get(domain);
+        return permissions.stream()
+                .anyMatch(granted -> granted == Permission.WATCH
+                        ? equivalent != null && (needed == granted || needed == equivalent)
+                        : granted.includes(needed));
     }
 
     /** The pattern of names. */

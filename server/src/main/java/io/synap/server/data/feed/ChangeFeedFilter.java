@@ -113,14 +113,14 @@ public final class ChangeFeedFilter {
             other = renamed.source();
         }
         boolean readable =
-                other == null || permissions.allows(change.objectType().domain(), Permission.READ, other.toArray());
+                other == null || permissions.allows(change.objectType().domain(), Permission.WATCH, other.toArray());
         return readable ? change : change.withoutRenameCounterpart();
     }
 
     private boolean mayRead(ChangeHeader change) {
         PermissionDomain domain = change.objectType().domain();
         return change.hasName()
-                ? permissions.allows(domain, Permission.READ, change.nameAddress(), change.nameLength())
-                : permissions.allowsAny(domain, Permission.READ);
+                ? permissions.allows(domain, Permission.WATCH, change.nameAddress(), change.nameLength())
+                : permissions.allowsAny(domain, Permission.WATCH);
     }
 }

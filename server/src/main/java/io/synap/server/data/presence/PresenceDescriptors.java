@@ -59,6 +59,7 @@ public final class PresenceDescriptors {
 
     private static CommandSpec ofRoom(String verb, String summary) {
         return ALL.declare(Permission.READ, "presence." + verb, summary)
+                .needs(Permission.WATCH)
                 .onResource(ResourceKind.ROOM, ROOM)
                 .flagged(LOADING);
     }

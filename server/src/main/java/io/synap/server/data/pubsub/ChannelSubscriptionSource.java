@@ -2,16 +2,20 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.SubscriberSession;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -112,6 +116,9 @@ final class ChannelSubscriptionSource {
         if (group != null && group.length() > NAME_CHARS_MAX) {
             throw JsonObjectReader.invalid("'group' must have at most " + NAME_CHARS_MAX + " characters");
         }
+        if (group != null && !group.isEmpty()) {
+            requireQueueGroupPermission(call.identity(), topics);
+        }
         long buffer = arguments.integer(PubSubDescriptors.BUFFER, limits.messagesMax());
         if (!PubSubDescriptors.BUFFER.isInRange(buffer) || buffer > limits.messagesMax()) {
             throw JsonObjectReader.invalid(
@@ -125,6 +132,15 @@ final class ChannelSubscriptionSource {
                 (int) buffer,
                 dropsOldest(arguments.textOrNull(PubSubDescriptors.POLICY)),
                 call.dialect() == ApiDialect.SHORT);
+    }
+
+    /** A member of a queue group takes messages from the others, so the permission to watch is not enough. */
+    private static void requireQueueGroupPermission(ClientIdentity client, List<String> topics) {
+        for (String topic : topics) {
+            client.permissions()
+                    .unguarded()
+                    .requirePattern(PermissionDomain.PUBSUB, Permission.READ, topic.getBytes(StandardCharsets.UTF_8));
+        }
     }
 
     /** Returns the requested channels and patterns, after checking that the client may subscribe to them. */

@@ -99,6 +99,7 @@ public final class PubSubDescriptors {
                     .requestBody(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
             .route(CommandRoute.post("/pubsub/{topic}/publish").compatible());
     static final CommandSpec SUBSCRIBE = ALL.declare(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
+            .needs(Permission.WATCH)
             .with(CommandTrait.ON_MEMBER)
             .redis("SUBSCRIBE", -2, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .returns(SUBSCRIBER_RESULT)
@@ -108,6 +109,7 @@ public final class PubSubDescriptors {
                     .requestBody(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
     static final CommandSpec UNSUBSCRIBE = ALL.declare(
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
+            .needs(Permission.WATCH)
             .with(CommandTrait.ON_MEMBER)
             .redis("UNSUBSCRIBE", -1, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .returns(SUBSCRIBER_RESULT)
@@ -130,15 +132,18 @@ public final class PubSubDescriptors {
     static final CommandSpec SUNSUBSCRIBE = subscription("SUNSUBSCRIBE", -1, "Ends subscriptions to shard channels.");
     static final CommandSpec PUBSUB = ALL.declare(
                     Permission.READ, "pubsub.pubsub", "Reports on channels and subscriptions.")
+            .needs(Permission.WATCH)
             .redisOnly("PUBSUB", -2, KeySpec.NONE);
     static final CommandSpec TOPICS_COMMAND = ALL.declare(
                     Permission.READ, "pubsub.topics", "Lists the channels that have subscribers.")
+            .needs(Permission.WATCH)
             .takes(optional(MATCH, CommonCommandFields.LIMIT))
             .returns(TOPICS, CommonCommandFields.COUNT, MISSING_GROUPS)
             .route(CHANNELS_ROUTE)
             .route(CommandRoute.get("/pubsub/topics").compatible());
     static final CommandSpec INFO = ALL.declare(
                     Permission.READ, "pubsub.info", "Returns the number of subscribers of a channel.")
+            .needs(Permission.WATCH)
             .returns(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."), MISSING_GROUPS)
             .onResource(ResourceKind.CHANNEL, TOPIC)
             .pathVariables(CHANNEL)
@@ -163,6 +168,7 @@ public final class PubSubDescriptors {
 
     private static CommandSpec subscription(String name, int arity, String summary) {
         return ALL.declare(Permission.READ, "pubsub." + name.toLowerCase(Locale.ROOT), summary)
+                .needs(Permission.WATCH)
                 .redisOnly(
                         name, arity, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE);
     }

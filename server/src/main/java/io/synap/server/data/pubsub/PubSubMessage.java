@@ -110,7 +110,7 @@ public final class PubSubMessage {
     /** Whether the client may receive this message. A notification requires read permission on its key or room. */
     boolean isVisibleTo(PubSubSubscriber client) {
         Subject resource = subject;
-        return resource == null || client.permissions().allows(resource.domain, Permission.READ, resource.name);
+        return resource == null || client.permissions().allows(resource.domain, Permission.WATCH, resource.name);
     }
 
     /** Callers do not change the array. */

@@ -242,7 +242,7 @@ public final class StreamDescriptors {
             .redis("XTRIM", -4, KeySpec.ONE)
             .withMetricLabel("trim")
             .route(CommandRoute.post("/api/v1/streams/{room}/trim"));
-    public static final CommandSpec CONSUME = ON_ROOM.read(
+    public static final CommandSpec CONSUME = ON_ROOM.watch(
                     "stream.consume", "Returns the events of a room from an offset on, with optional long polling.")
             .takes(optional(FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
             .returns(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
@@ -250,7 +250,7 @@ public final class StreamDescriptors {
             .pathVariables(SUBSCRIBER)
             .with(CommandTrait.WAITS)
             .route(CommandRoute.get("/stream/{room}/consume/{subscriber}").compatible());
-    public static final CommandSpec READ = ON_ROOM.read(
+    public static final CommandSpec READ = ON_ROOM.watch(
                     "stream.read", "Returns a page of a room's events, with optional long polling.")
             .takes(optional(
                     PAGE_FROM,
@@ -264,39 +264,39 @@ public final class StreamDescriptors {
             .withMetricLabel("consume")
             .with(CommandTrait.WAITS)
             .route(CommandRoute.get("/api/v1/streams/{room}/events"));
-    public static final CommandSpec GET = ON_ROOM.read("stream.get", "Returns one event.")
+    public static final CommandSpec GET = ON_ROOM.watch("stream.get", "Returns one event.")
             .takes(OFFSET)
             .returns(STORED_EVENT)
             .withMetricLabel("consume")
             .route(CommandRoute.get("/api/v1/streams/{room}/events/{offset}"));
-    public static final CommandSpec XLEN = ON_ROOM.read("stream.xlen", "Returns the number of events in a room.")
+    public static final CommandSpec XLEN = ON_ROOM.watch("stream.xlen", "Returns the number of events in a room.")
             .redisOnly("XLEN", 2, KeySpec.ONE, RedisCommandFlag.FAST)
             .withMetricLabel("length");
-    public static final CommandSpec XRANGE = ON_ROOM.read("stream.xrange", "Returns the events between two ids.")
+    public static final CommandSpec XRANGE = ON_ROOM.watch("stream.xrange", "Returns the events between two ids.")
             .redisOnly("XRANGE", -4, KeySpec.ONE)
             .withMetricLabel("consume");
-    public static final CommandSpec XREVRANGE = ON_ROOM.read(
+    public static final CommandSpec XREVRANGE = ON_ROOM.watch(
                     "stream.xrevrange", "Returns the events between two ids, newest first.")
             .redisOnly("XREVRANGE", -4, KeySpec.ONE)
             .withMetricLabel("consume");
-    public static final CommandSpec XREAD = ALL.read(
+    public static final CommandSpec XREAD = ALL.watch(
                     "stream.xread", "Returns the events after an id, with optional long polling.")
             .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
             .withMetricLabel("consume")
             .with(CommandTrait.WAITS);
-    public static final CommandSpec SUBSCRIBE = ON_ROOM.read("stream.subscribe", "Subscribes to the events of a room.")
+    public static final CommandSpec SUBSCRIBE = ON_ROOM.watch("stream.subscribe", "Subscribes to the events of a room.")
             .with(CommandTrait.ON_MEMBER);
-    public static final CommandSpec UNSUBSCRIBE = ON_ROOM.read("stream.unsubscribe", "Ends a subscription to a room.")
+    public static final CommandSpec UNSUBSCRIBE = ON_ROOM.watch("stream.unsubscribe", "Ends a subscription to a room.")
             .flagged(RedisCommandFlag.LOADING)
             .withMetricLabel("subscribe")
             .with(CommandTrait.ON_MEMBER);
-    public static final CommandSpec CORRELATED = ALL.read(
+    public static final CommandSpec CORRELATED = ALL.watch(
                     "stream.correlated", "Returns the events with a correlation id, from all rooms.")
             .takes(CORRELATION_ID, CommonCommandFields.PAGING)
             .returns(LISTED_EVENTS, EVENT_PAGE_METADATA)
             .withMetricLabel("search")
             .route(CommandRoute.get("/api/v1/events"));
-    public static final CommandSpec DESCENDANTS = ALL.read(
+    public static final CommandSpec DESCENDANTS = ALL.watch(
                     "stream.descendants", "Returns the events that an event has caused.")
             .takes(ID, CommonCommandFields.PAGING)
             .returns(LISTED_EVENTS, EVENT_PAGE_METADATA)
@@ -319,23 +319,23 @@ public final class StreamDescriptors {
             .redisOnly("SCONFIGURE", -4, KeySpec.ONE, DENYOOM);
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
             .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST);
-    public static final CommandSpec LIST = ALL.read("stream.list", "Lists the names of all rooms.")
+    public static final CommandSpec LIST = ALL.watch("stream.list", "Lists the names of all rooms.")
             .returns(
                     array("rooms", STRING, "The names of the rooms."),
                     optional(INTERNAL_NAMES),
                     CommonCommandFields.COUNT)
             .route(CommandRoute.get("/stream/list").compatible());
-    public static final CommandSpec LIST_WITH_STATS = ALL.read("stream.rooms", "Lists rooms with their statistics.")
+    public static final CommandSpec LIST_WITH_STATS = ALL.watch("stream.rooms", "Lists rooms with their statistics.")
             .takes(optional(CommonCommandFields.PREFIX), CommonCommandFields.PAGING)
             .returns(pageOf(ROOM_INFO, "The rooms."))
             .withMetricLabel("list")
             .route(CommandRoute.get("/api/v1/streams"));
-    public static final CommandSpec INFO = ON_ROOM.read(
+    public static final CommandSpec INFO = ON_ROOM.watch(
                     "stream.info", "Returns the settings and the statistics of a room.")
             .returns(ROOM_INFO)
             .withMetricLabel("stats")
             .route(CommandRoute.get("/api/v1/streams/{room}"));
-    public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns statistics for a room.")
+    public static final CommandSpec STATS = ON_ROOM.watch("stream.stats", "Returns statistics for a room.")
             .returns(
                     NAME,
                     MESSAGE_COUNT,

@@ -163,7 +163,7 @@ public final class TopicDescriptors {
             .route(PUBLISH_ROUTE)
             .route(post("/topics/{topic}/publish").compatible());
     public static final CommandSpec TOPIC_CONSUME = TOPIC_COMMANDS
-            .read("topic.consume", "Returns the events of a partition, with optional long polling.")
+            .watch("topic.consume", "Returns the events of a partition, with optional long polling.")
             .takes(
                     PARTITION_ID,
                     optional(StreamDescriptors.FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
@@ -178,18 +178,18 @@ public final class TopicDescriptors {
             .route(CONSUME_ROUTE)
             .route(post("/topics/{topic}/partitions/{partition}/consume").compatible());
     public static final CommandSpec TOPIC_SUBSCRIBE = TOPIC_COMMANDS
-            .read("topic.subscribe", "Subscribes to the events of a partition.")
+            .watch("topic.subscribe", "Subscribes to the events of a partition.")
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_UNSUBSCRIBE = TOPIC_COMMANDS
-            .read("topic.unsubscribe", "Ends a subscription to a partition.")
+            .watch("topic.unsubscribe", "Ends a subscription to a partition.")
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_STATS = TOPIC_COMMANDS
-            .read("topic.stats", "Returns the settings and the statistics of a topic.")
+            .watch("topic.stats", "Returns the settings and the statistics of a topic.")
             .returns(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))
             .route(get("/api/v1/topics/{topic}"))
             .route(get("/topics/{topic}/stats").compatible());
-    public static final CommandSpec TOPIC_LIST = ALL.read("topic.list", "Lists topics.")
+    public static final CommandSpec TOPIC_LIST = ALL.watch("topic.list", "Lists topics.")
             .takes(optional(CommonCommandFields.CURSOR))
             .returns(
                     array("topics", STRING, "The names of the topics."),

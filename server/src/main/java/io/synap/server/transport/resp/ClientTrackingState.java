@@ -161,7 +161,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     }
 
     private static boolean mayRead(EffectivePermissions permissions, byte[] name, boolean isRoom) {
-        return permissions.allows(isRoom ? PermissionDomain.STREAM : PermissionDomain.KV, Permission.READ, name);
+        return permissions.allows(isRoom ? PermissionDomain.STREAM : PermissionDomain.KV, Permission.WATCH, name);
     }
 
     @Override

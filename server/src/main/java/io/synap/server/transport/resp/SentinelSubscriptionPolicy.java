@@ -72,8 +72,8 @@ public final class SentinelSubscriptionPolicy {
     private static boolean hasSentinelAccount(RespClientState client) {
         EffectivePermissions granted = client.identity().permissions().unguarded();
         // Each grant that covers the pattern "*" also matches that name. allowsAll would miss the grant "**".
-        return granted.allows(PermissionDomain.PUBSUB, Permission.READ, SWITCH_MASTER_BYTES)
-                && !granted.allows(PermissionDomain.PUBSUB, Permission.READ, new byte[] {'*'});
+        return granted.allows(PermissionDomain.PUBSUB, Permission.WATCH, SWITCH_MASTER_BYTES)
+                && !granted.allows(PermissionDomain.PUBSUB, Permission.WATCH, new byte[] {'*'});
     }
 
     /**
@@ -82,6 +82,6 @@ public final class SentinelSubscriptionPolicy {
      * @throws io.synap.protocol.error.SynapException NO_PERMISSION
      */
     public static void requirePermission(EffectivePermissions permissions) {
-        permissions.require(PermissionDomain.PUBSUB, Permission.READ, SWITCH_MASTER_BYTES);
+        permissions.require(PermissionDomain.PUBSUB, Permission.WATCH, SWITCH_MASTER_BYTES);
     }
 }

@@ -253,7 +253,7 @@ final class TransactionHandlers {
                         "field 'watch_rooms' holds more than " + limits.batchMax() + " elements");
             }
             long offset = JsonToRespTranslator.parseInteger("watch_rooms", offsets.requireNode(room));
-            call.identity().permissions().require(PermissionDomain.STREAM, Permission.READ, scratch.set(room));
+            call.identity().permissions().require(PermissionDomain.STREAM, Permission.WATCH, scratch.set(room));
             watchedRoomOffsets.put(Bytes.of(scratch.toArray()), offset);
         }
         execute(call, steps, watched, watchedRoomOffsets, /* isFirstAccessCheck= */ true);

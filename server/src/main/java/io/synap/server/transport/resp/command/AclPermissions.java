@@ -36,11 +36,11 @@ record AclPermissions(
     /** The category {@code @write}. */
     static final Set<Permission> WRITE_CATEGORY = EnumSet.of(Permission.WRITE, Permission.CONFIGURE);
 
-    /** The permissions of the category {@code @all}. INSPECT is omitted, because READ implies it. */
-    static final Set<Permission> ALL_CATEGORY = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
+    /** The permissions of the category {@code @all}. INSPECT and WATCH are omitted, because READ implies them. */
+    static final Set<Permission> ALL_CATEGORY = EnumSet.range(Permission.READ, Permission.ADMIN);
 
     /** The permissions of {@code @read} and {@code @write} together. */
-    static final Set<Permission> READ_WRITE = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
+    static final Set<Permission> READ_WRITE = EnumSet.of(Permission.READ, Permission.WRITE, Permission.CONFIGURE);
 
     static final List<PermissionDomain> KEY_DOMAINS =
             List.of(PermissionDomain.KV, PermissionDomain.QUEUE, PermissionDomain.STREAM);

@@ -145,14 +145,14 @@ final class AclRuleParser {
 
     /**
      * Revokes a category from the grants that have no Redis rule. The admin action implies all others, and read implies
-     * inspect.
+     * inspect and watch.
      */
     private void revokeFromOtherGrants(Set<Permission> category) {
         otherGrants.replaceAll(grant -> {
             Set<Permission> remaining = new HashSet<>(
                     grant.permissions().contains(Permission.ADMIN) ? AclPermissions.READ_WRITE : grant.permissions());
             remaining.removeIf(
-                    permission -> category.contains(permission == Permission.INSPECT ? Permission.READ : permission));
+                    permission -> category.contains(permission.isPartOfRead() ? Permission.READ : permission));
             return new PermissionGrant(grant.resource(), remaining);
         });
         otherGrants.removeIf(grant -> grant.permissions().isEmpty());

@@ -129,7 +129,7 @@ final class RespAclCommands {
                 || (category.equals("dangerous") && spec.isDangerous())
                 || spec.requiredPermissions().stream()
                         .map(permission -> permission == Permission.CONFIGURE ? Permission.WRITE : permission)
-                        .map(permission -> permission == Permission.INSPECT ? Permission.READ : permission)
+                        .map(permission -> permission.isPartOfRead() ? Permission.READ : permission)
                         .anyMatch(permission -> permission.text().equals(category));
     }
 

@@ -79,7 +79,7 @@ final class RespTransactionCommands {
         for (int i = 1; i < call.count(); i++) {
             boolean seesRoom = client.identity()
                     .permissions()
-                    .allows(PermissionDomain.STREAM, Permission.READ, call.address(i), call.length(i));
+                    .allows(PermissionDomain.STREAM, Permission.WATCH, call.address(i), call.length(i));
             watch.add(call.access(), call.address(i), call.length(i), seesRoom);
         }
         call.reply().ok();
