@@ -19,7 +19,9 @@ public enum PermissionDomain {
     /** Projects of the log analysis. */
     LOGS,
     /** Projects whose captured requests may be replayed to other hosts. */
-    REPLAY;
+    REPLAY,
+    /** Token issuers whose users may be disconnected. */
+    SESSIONS;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 

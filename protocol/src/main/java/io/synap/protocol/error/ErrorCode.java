@@ -146,7 +146,7 @@ public enum ErrorCode {
     SCHEDULE_EXISTS(Kind.REJECTED, 409, "ERR", "the schedule already exists"),
     BENCHMARK_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such run of the benchmark"),
     HOOK_REFUSED(Kind.REJECTED, 403, "ERR", "the application's backend refuses this"),
-    HOOK_FAILED(Kind.REJECTED, 502, "ERR", "the application's backend did not return a valid response"),
+    HOOK_FAILED(Kind.UNAVAILABLE, 502, "ERR", "the application's backend did not return a valid response"),
     CANNOT_FOLLOW(Kind.REJECTED, 409, "ERR", "the server cannot follow this primary"),
     CLUSTER_REFUSED(Kind.REJECTED, 409, "ERR", "the cluster refuses this"),
     LIMIT_REACHED(Kind.REJECTED, 409, "LIMITREACHED", "a limit of the server is reached"),

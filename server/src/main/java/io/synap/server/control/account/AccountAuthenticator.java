@@ -14,6 +14,7 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.NamespaceResolver;
 import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.core.security.TokenClaims;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.List;
@@ -47,6 +48,10 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     public static final int ADMIN_KEY_CHARS_MIN = 16;
 
     private static final String LOGIN_FAILED = "login.failed";
+
+    /** Allows nothing. An empty list would make a session token, which has all permissions of its issuer. */
+    private static final List<PermissionGrant> NO_GRANTS =
+            List.of(PermissionGrant.of("*", List.of(PermissionGrant.DENY_DANGEROUS)));
 
     private final AccountStore store;
     private final JwtCodec jwtCodec;
@@ -287,7 +292,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         }
         EffectivePermissions permissions = EffectivePermissions.of(token.grants(), user);
         return newIdentity(
-                new Client(user, "", "", token.acceptedUntilMillis()),
+                new Client(user, "", "", token.acceptedUntilMillis())
+                        .withToken(new TokenClaims(
+                                TokenClaims.PROVIDER, user, token.issuedMillis(), token.expiresMillis())),
                 snapshot -> snapshot.user(user) == null ? permissions : null);
     }
 
@@ -306,7 +313,8 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         EffectivePermissions tokenPermissions = EffectivePermissions.of(claims.grants(), claims.subject());
         if (claims.issuer().isEmpty()) {
             return newIdentity(
-                    new Client(claims.subject(), "", "", claims.acceptedUntilMillis()), snapshot -> tokenPermissions);
+                    new Client(claims.subject(), "", "", claims.acceptedUntilMillis()).withToken(claims.identifying()),
+                    snapshot -> tokenPermissions);
         }
         boolean isSession = claims.grants().isEmpty();
         String issuingUser = TokenIssuers.userOf(claims.issuer());
@@ -324,7 +332,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
                         "",
                         acceptedUntilMillis,
                         !claims.subject().equals(issuingUser));
-        return newIdentity(client, snapshot -> {
+        return newIdentity(client.withToken(claims.identifying()), snapshot -> {
             EffectivePermissions permissions = claims.issuer().equals(TokenIssuers.GUEST)
                     ? guestPermissions(snapshot)
                     : issuers.permissionsOf(claims.issuer(), snapshot, clock.millis());
@@ -417,9 +425,6 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
      */
     public String issueScopedToken(
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
-        if (grants.isEmpty()) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a token needs grants");
-        }
         if (grants.stream().anyMatch(grant -> grant.permissions().contains(Permission.WATCH))) {
             store.ensureMembersSupport(FeatureLevel.WATCH_GRANTS);
         }
@@ -430,11 +435,11 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
                     ErrorCode.NO_PERMISSION,
                     "only administrators issue tokens in the name of another user of the server");
         }
-        return signAndAuditToken(issuer, address, subject, grants, ttlSeconds);
+        return signAndAuditToken(issuer, address, subject, grants.isEmpty() ? NO_GRANTS : grants, ttlSeconds);
     }
 
-    private String signAndAuditToken(
-            ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
+    /** Returns the issuer ID in the tokens that this client issues. */
+    static String issuerIdOf(ClientIdentity issuer, String address) {
         String issuerId = issuer instanceof AccountIdentity accountIdentity
                 ? accountIdentity.client().issuer()
                 : "";
@@ -445,7 +450,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         } else if (issuerId.isEmpty()) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "only users and keys can issue tokens");
         }
-        String token = jwtCodec.sign(subject, issuerId, grants, ttlSeconds);
+        return issuerId;
+    }
+
+    private String signAndAuditToken(
+            ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
+        String issuerId = issuerIdOf(issuer, address);
+        long issuedMillis =
+                directory.timeAfterRevocation(TokenRevocation.recordName(issuerId, subject), clock.millis());
+        String token = jwtCodec.sign(subject, issuerId, grants, issuedMillis, ttlSeconds);
         audit.record("token.issued", issuer.user(), address, Map.of("subject", subject));
         return token;
     }

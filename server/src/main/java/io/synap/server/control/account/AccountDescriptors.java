@@ -20,6 +20,7 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
@@ -46,8 +47,8 @@ public final class AccountDescriptors {
     static final Field ENABLED = flag("enabled", "Whether the user or API key can authenticate.");
     static final Field RESOURCE = string(
             "resource",
-            "kv, queue, stream, pubsub, logs, replay, admin or *, and after a colon a pattern of names, such as"
-                    + " kv:shop:*.");
+            "kv, queue, stream, pubsub, logs, replay, sessions, admin or *, and after a colon a pattern of names, such"
+                    + " as kv:shop:*.");
     private static final Field ACTION = string(
             "action",
             "watch, read, write, configure, admin or all; inspect for queues; -@dangerous for the resource *.");
@@ -61,7 +62,13 @@ public final class AccountDescriptors {
     private static final Field ID = string("id", "The id of the API key.");
     static final Field ROLE = string("role", "The name of a role.");
 
+    static final Field ISSUER = string(
+            "issuer",
+            "Who has issued the tokens: own (the caller; the default), oidc, or secret (signed with the token"
+                    + " secret).");
+
     // Response fields.
+    static final Field SECONDS_LEFT = integer("expires_in", "The seconds until the token expires.");
     private static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
     private static final Field EXPIRES_IN = integer("expires_in", "The TTL in seconds.")
             .withCanonicalName("expires_in_ms", Format.SECONDS, "The TTL of the token.");
@@ -139,6 +146,15 @@ public final class AccountDescriptors {
             .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
             .returns(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
             .route(inBothApis(CommandRoute.post("/auth/tokens")));
+    static final CommandSpec AUTH_DISCONNECT = writeCommand(
+                    Permission.WRITE,
+                    "auth.disconnect",
+                    "Revokes the tokens of an application's user, which closes their connections.")
+            .inDomain(PermissionDomain.SESSIONS)
+            .takes(USERNAME, optional(ISSUER, EXPIRES_IN_SECONDS))
+            .returns(SUCCESS_RESPONSE)
+            .withRetrySafety(RetrySafety.NEVER)
+            .route(inBothApis(CommandRoute.post("/auth/disconnect")));
     static final CommandSpec APIKEY_CREATE = writeCommand(
                     Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
             .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable snapshot of all accounts. Thread-safe. Each change creates a new directory, so an object that caches
- * permissions detects a change by comparing directories.
+ * permissions detects a change by comparing {@link #permissionsVersion}.
  */
 public final class AccountDirectory {
     /**
@@ -44,6 +44,11 @@ public final class AccountDirectory {
 
     private boolean authRequired;
 
+    /** The token revocations, by record name. */
+    private final Map<String, TokenRevocation> revocations = new HashMap<>();
+
+    private long permissionsVersion;
+
     /** The permissions of each user, compiled on first use. */
     private final Map<String, EffectivePermissions> permissionsByUser = new ConcurrentHashMap<>();
 
@@ -59,6 +64,7 @@ public final class AccountDirectory {
         roles.putAll(original.roles);
         versions.putAll(original.versions);
         hashes.putAll(original.hashes);
+        revocations.putAll(original.revocations);
         digest = original.digest;
         authRequired = original.authRequired;
     }
@@ -66,6 +72,7 @@ public final class AccountDirectory {
     /** Returns a copy with one record replaced, or removed if {@code stored} is null. */
     AccountDirectory with(String recordName, @Nullable Stored stored) {
         AccountDirectory copy = new AccountDirectory(this);
+        copy.permissionsVersion = permissionsVersion + (isRevocation(recordName) ? 0 : 1);
         copy.removeRecord(recordName);
         if (stored != null) {
             copy.addRecord(recordName, stored);
@@ -90,11 +97,36 @@ public final class AccountDirectory {
         return recordName.substring(recordName.indexOf('/') + 1);
     }
 
-    /** Whether a record with this name holds an account. */
+    /** Whether a record with this name holds an account or a token revocation. */
     static boolean isAccount(String recordName) {
         return recordName.startsWith(USER_PREFIX)
                 || recordName.startsWith(KEY_PREFIX)
-                || recordName.startsWith(ROLE_PREFIX);
+                || recordName.startsWith(ROLE_PREFIX)
+                || isRevocation(recordName);
+    }
+
+    private static boolean isRevocation(String recordName) {
+        return recordName.startsWith(TokenRevocation.RECORD_PREFIX);
+    }
+
+    /** Counts the changes except revocations, which must not make every connection compile its permissions again. */
+    long permissionsVersion() {
+        return permissionsVersion;
+    }
+
+    Map<String, TokenRevocation> revocations() {
+        return Collections.unmodifiableMap(revocations);
+    }
+
+    @Nullable
+    TokenRevocation revocation(String recordName) {
+        return revocations.get(recordName);
+    }
+
+    /** Returns the time of a token or revocation, which follows the user's last revocation whatever the clock says. */
+    long timeAfterRevocation(String recordName, long nowMillis) {
+        TokenRevocation last = revocations.get(recordName);
+        return last == null ? nowMillis : Math.max(nowMillis, last.issuedUntilMillis() + 1);
     }
 
     private void addRecord(String recordName, Stored stored) {
@@ -107,6 +139,8 @@ public final class AccountDirectory {
             keysByHash.put(key.hash(), key);
         } else if (recordName.startsWith(ROLE_PREFIX)) {
             roles.put(name, AccountJson.decodeRole(name, stored.json()));
+        } else if (isRevocation(recordName)) {
+            revocations.put(recordName, AccountJson.decodeRevocation(stored.json()));
         } else {
             authRequired |= recordName.equals(AUTH_REQUIRED_RECORD);
             return;
@@ -128,6 +162,8 @@ public final class AccountDirectory {
             }
         } else if (recordName.equals(AUTH_REQUIRED_RECORD)) {
             authRequired = false;
+        } else if (isRevocation(recordName)) {
+            revocations.remove(recordName);
         } else {
             roles.remove(name);
         }

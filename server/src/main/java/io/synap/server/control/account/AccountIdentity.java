@@ -4,8 +4,11 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.TokenClaims;
 import java.time.Clock;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +24,25 @@ final class AccountIdentity implements ClientIdentity {
      *     may not issue tokens
      * @param expiresMillis the expiry time in epoch milliseconds; 0 for none
      * @param hasChosenName whether the client uses a token whose subject differs from its issuer's name
+     * @param token see {@link ClientIdentity#token}
      */
-    record Client(String user, String account, String issuer, long expiresMillis, boolean hasChosenName) {
+    record Client(
+            String user,
+            String account,
+            String issuer,
+            long expiresMillis,
+            boolean hasChosenName,
+            @Nullable TokenClaims token) {
+        Client(String user, String account, String issuer, long expiresMillis, boolean hasChosenName) {
+            this(user, account, issuer, expiresMillis, hasChosenName, null);
+        }
+
         Client(String user, String account, String issuer, long expiresMillis) {
             this(user, account, issuer, expiresMillis, /* hasChosenName= */ false);
+        }
+
+        Client withToken(TokenClaims claims) {
+            return new Client(user, account, issuer, expiresMillis, hasChosenName, claims);
         }
 
         boolean hasAccount() {
@@ -32,14 +50,17 @@ final class AccountIdentity implements ClientIdentity {
         }
     }
 
-    private record CachedPermissions(
-            AccountDirectory directory, @Nullable EffectivePermissions permissions) {}
+    private record CachedPermissions(long version, @Nullable EffectivePermissions permissions) {}
 
     private final Client client;
     private final Supplier<AccountDirectory> directories;
     private final Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver;
     private final Clock clock;
     private final AuditLog audit;
+
+    /** The name of the record that would revoke the token; null for an account, which no backend can disconnect. */
+    private final @Nullable String revocationRecord;
+
     private volatile @Nullable CachedPermissions cachedPermissions;
 
     /**
@@ -59,6 +80,10 @@ final class AccountIdentity implements ClientIdentity {
         this.directories = directories;
         this.permissionResolver = permissionResolver;
         this.clock = clock;
+        TokenClaims token = client.token();
+        revocationRecord = token == null || client.hasAccount()
+                ? null
+                : TokenRevocation.recordName(token.issuer(), token.subject());
     }
 
     Client client() {
@@ -68,6 +93,24 @@ final class AccountIdentity implements ClientIdentity {
     @Override
     public String user() {
         return client.user();
+    }
+
+    @Override
+    public @Nullable TokenClaims token() {
+        return client.token();
+    }
+
+    /** The whole seconds until the token, or the key that issued it, expires. The client must have a token. */
+    long tokenSecondsLeft() {
+        long expiresMillis = Math.min(Objects.requireNonNull(token()).expiresMillis(), client.expiresMillis());
+        return Math.max(0, TimeUnit.MILLISECONDS.toSeconds(expiresMillis - clock.millis()));
+    }
+
+    @Override
+    public boolean isTokenRevoked() {
+        TokenRevocation revocation =
+                revocationRecord == null ? null : directories.get().revocation(revocationRecord);
+        return revocation != null && revocation.revokes(Objects.requireNonNull(token()), clock.millis());
     }
 
     /** A session token is attributed to its user's account, and an application token to its subject. */
@@ -112,13 +155,13 @@ final class AccountIdentity implements ClientIdentity {
      * Returns the permissions according to the current accounts, or null if the credential has expired or was revoked.
      */
     private @Nullable EffectivePermissions currentPermissions() {
-        if (client.expiresMillis() != 0 && clock.millis() >= client.expiresMillis()) {
+        if ((client.expiresMillis() != 0 && clock.millis() >= client.expiresMillis()) || isTokenRevoked()) {
             return null;
         }
         AccountDirectory directory = directories.get();
         CachedPermissions cached = cachedPermissions;
-        if (cached == null || cached.directory() != directory) {
-            cached = new CachedPermissions(directory, permissionResolver.apply(directory));
+        if (cached == null || cached.version() != directory.permissionsVersion()) {
+            cached = new CachedPermissions(directory.permissionsVersion(), permissionResolver.apply(directory));
             cachedPermissions = cached;
         }
         return cached.permissions();

@@ -20,6 +20,7 @@ final class AccountJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int ELEMENTS_MAX = 100_000;
     private static final String KEY_RULES = "key_rules";
+    private static final String ISSUED_UNTIL = "issued_until";
 
     /** The feature level (cluster-wide data format version) required for grants on the replay resource. */
     private static final int REPLAY_LEVEL = 3;
@@ -96,6 +97,18 @@ final class AccountJson {
         return new UserRole(name, grants(read(json), "grants"));
     }
 
+    static String encode(TokenRevocation revocation) {
+        Map<String, Object> members = new LinkedHashMap<>();
+        members.put(ISSUED_UNTIL, revocation.issuedUntilMillis());
+        members.put("expires", revocation.expiresMillis());
+        return write(members);
+    }
+
+    static TokenRevocation decodeRevocation(String json) {
+        JsonObjectReader fields = read(json);
+        return new TokenRevocation(fields.integer(ISSUED_UNTIL), fields.integer("expires"));
+    }
+
     /** Encodes grants as {@code [{resource, actions}]}. */
     static List<Map<String, Object>> grants(List<PermissionGrant> grants) {
         return grants.stream()
@@ -120,6 +133,10 @@ final class AccountJson {
     static int requiredFeatureLevel(String json) {
         if (WATCH_ACTION.matcher(json).find()) {
             return FeatureLevel.WATCH_GRANTS;
+        }
+        if (json.startsWith("{\"" + ISSUED_UNTIL)
+                || json.contains("\"resource\":\"" + PermissionDomain.SESSIONS.text())) {
+            return FeatureLevel.TOKEN_REVOCATIONS;
         }
         if (INSPECT_LEVEL_ACTIONS.matcher(json).find()) {
             return INSPECT_LEVEL;

@@ -39,6 +39,7 @@ public final class AccountWriter {
     private static final int PASSWORD_CHARS_MIN = 8;
     private static final int PASSWORD_CHARS_MAX = 1024;
     private static final int QUEUED_CHANGES_MAX = 1_000;
+    private static final int REVOCATIONS_MAX = 10_000;
 
     /** The attempt limit for a change that conflicts with those of other shard groups. */
     private static final int ATTEMPTS_MAX = 8;
@@ -280,6 +281,49 @@ public final class AccountWriter {
             return deleteRecord(AccountDirectory.recordName(key))
                     .thenRun(() -> writeAuditEvent(author, "key.removed", Map.of("id", id, "name", key.name())));
         });
+    }
+
+    /**
+     * Revokes the tokens that an issuer has issued for a user so far. The caller checks the author's permission.
+     *
+     * @param ttlSeconds the longest lifetime of those tokens
+     */
+    CompletionStage<Void> revokeTokens(Author author, String issuer, String subject, long ttlSeconds) {
+        String recordName = TokenRevocation.recordName(issuer, subject);
+        return enqueue(() -> deleteExpiredRevocations()
+                .thenCompose(_ -> writeRevocation(recordName, ttlSeconds))
+                .thenRun(() -> writeAuditEvent(author, "token.revoked", Map.of("subject", subject))));
+    }
+
+    private CompletionStage<Void> writeRevocation(String recordName, long ttlSeconds) {
+        AccountDirectory directory = authenticator.directory();
+        TokenRevocation last = directory.revocation(recordName);
+        if (last == null && directory.revocations().size() >= REVOCATIONS_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the tokens of " + REVOCATIONS_MAX + " users are revoked; use a shorter expires_in_seconds");
+        }
+        long now = directory.timeAfterRevocation(recordName, clock.millis());
+        long expires = now + TimeUnit.SECONDS.toMillis(ttlSeconds + JwtCodec.SKEW_SECONDS_MAX);
+        return storeOrForward(
+                recordName,
+                AccountJson.encode(
+                        new TokenRevocation(now, last == null ? expires : Math.max(expires, last.expiresMillis()))));
+    }
+
+    /** Deletes up to two records, so that expired revocations go faster than others are added. */
+    private CompletionStage<Void> deleteExpiredRevocations() {
+        long now = clock.millis();
+        List<String> expired = authenticator.directory().revocations().entrySet().stream()
+                .filter(entry -> entry.getValue().expiresMillis() <= now)
+                .limit(2)
+                .map(Map.Entry::getKey)
+                .toList();
+        CompletionStage<Void> deleted = CompletableFuture.completedStage(null);
+        for (String recordName : expired) {
+            deleted = deleted.thenCompose(_ -> deleteRecord(recordName));
+        }
+        return deleted;
     }
 
     /** Creates or replaces a role. */

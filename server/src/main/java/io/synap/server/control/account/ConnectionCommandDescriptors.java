@@ -41,7 +41,7 @@ public final class ConnectionCommandDescriptors {
                     FAST,
                     RedisCommandFlag.NO_AUTH)
             .takes(optional(AccountDescriptors.TOKEN, AccountDescriptors.USER, AccountDescriptors.AUTH_PASSWORD))
-            .returns(SUCCESS, AccountDescriptors.USER)
+            .returns(SUCCESS, AccountDescriptors.USER, optional(AccountDescriptors.SECONDS_LEFT))
             .callableByName()
             .with(CommandTrait.SECRETS, CommandTrait.ON_MEMBER);
     public static final CommandSpec PING = connection("PING", -1, "Returns PONG, or its argument.", FAST);

@@ -61,8 +61,12 @@ public final class ConnectionLoginHandler {
     }
 
     private static void completeLogin(CommandCall call, SubscriberSession session, ClientIdentity identity) {
-        session.authState().identity(identity, session.hasSubscriptionsOrWaits());
+        session.authenticate(identity);
         call.out().beginObject().name("success").flag(true);
-        call.out().name("user").text(identity.user()).endObject();
+        call.out().name("user").text(identity.user());
+        if (identity instanceof AccountIdentity account && account.token() != null) {
+            call.out().name("expires_in").number(account.tokenSecondsLeft());
+        }
+        call.out().endObject();
     }
 }

@@ -3,6 +3,7 @@ package io.synap.server.control.account;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.core.security.TokenClaims;
 import io.synap.server.core.value.JsonObjectReader;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -27,9 +28,14 @@ public final class JwtCodec {
 
     private static final String ALGORITHM = "HS256";
     /** The tolerated clock skew. */
-    private static final long SKEW_SECONDS_MAX = 30;
+    static final long SKEW_SECONDS_MAX = 30;
 
-    private static final int TOKEN_CHARS_MAX = 8 * 1024;
+    /** Leaves 1 KiB for the rest of a login message. */
+    private static final int TOKEN_CHARS_MAX = 15 * 1024;
+
+    /** Only longer tokens have compact grants. Releases that cannot read those refuse such a length too. */
+    private static final int PLAIN_TOKEN_CHARS_MAX = 8 * 1024;
+
     private static final int SUBJECT_CHARS_MAX = 256;
 
     private static final String SUBJECT = "sub";
@@ -39,6 +45,9 @@ public final class JwtCodec {
     private static final String GRANTS = "grants";
     private static final String ISSUER = "synap_issuer";
 
+    /** Orders a token and a revocation within the same second. */
+    private static final String ISSUED_MILLIS = "synap_iat_ms";
+
     /**
      * The claims of a valid token.
      *
@@ -46,9 +55,17 @@ public final class JwtCodec {
      * @param issuer the account whose permissions limit those of the token, see {@link TokenIssuers}; empty if another
      *     program signed it
      * @param grants the token's permissions; if empty, all those of the issuer
-     * @param acceptedUntilMillis the expiry time plus the tolerated clock skew, in epoch milliseconds
      */
-    record Claims(String subject, String issuer, List<PermissionGrant> grants, long acceptedUntilMillis) {}
+    record Claims(String subject, String issuer, List<PermissionGrant> grants, long issuedMillis, long expiresMillis) {
+        /** The expiry time plus the tolerated clock skew, in epoch milliseconds. */
+        long acceptedUntilMillis() {
+            return expiresMillis + TimeUnit.SECONDS.toMillis(SKEW_SECONDS_MAX);
+        }
+
+        TokenClaims identifying() {
+            return new TokenClaims(issuer, subject, issuedMillis, expiresMillis);
+        }
+    }
 
     private volatile String secret;
     private volatile CompletableFuture<JWTAuth> signer;
@@ -94,6 +111,10 @@ public final class JwtCodec {
         secret = newSecret;
     }
 
+    long ttlSecondsMax() {
+        return ttlSecondsMax;
+    }
+
     long defaultTtlSeconds() {
         return defaultTtlSeconds;
     }
@@ -103,13 +124,8 @@ public final class JwtCodec {
      *
      * @throws SynapException INVALID_ARGUMENT if the subject or the lifetime is not allowed, or the grants are too long
      */
-    String sign(String subject, String issuer, List<PermissionGrant> grants, long ttlSeconds) {
-        if (ttlSeconds < 1 || ttlSeconds > ttlSecondsMax) {
-            throw JsonObjectReader.invalid("a token is valid for 1 to " + ttlSecondsMax + " s");
-        }
-        if (!isValidSubject(subject)) {
-            throw JsonObjectReader.invalid("the user of a token has 1 to " + SUBJECT_CHARS_MAX + " characters");
-        }
+    String sign(String subject, String issuer, List<PermissionGrant> grants, long issuedMillis, long ttlSeconds) {
+        checkSubjectAndTtl(subject, ttlSeconds);
         JsonObject claims = new JsonObject()
                 .put(SUBJECT, subject)
                 .put(ISSUED, nowSeconds())
@@ -118,15 +134,31 @@ public final class JwtCodec {
             claims.put(ISSUER, issuer);
         }
         if (!grants.isEmpty()) {
-            claims.put(GRANTS, AccountJson.grants(grants));
+            claims.put(GRANTS, AccountJson.grants(grants)).put(ISSUED_MILLIS, issuedMillis);
         }
-        String token = signer.join()
-                .generateToken(claims, new JWTOptions().setAlgorithm(ALGORITHM).setNoTimestamp(true));
+        String token = encode(claims);
+        if (token.length() > PLAIN_TOKEN_CHARS_MAX) {
+            token = encode(claims.put(GRANTS, TokenGrantsJson.compact(grants)));
+        }
         if (token.length() > TOKEN_CHARS_MAX) {
             throw JsonObjectReader.invalid(
                     "the token would be longer than " + TOKEN_CHARS_MAX + " characters; use fewer grants");
         }
         return token;
+    }
+
+    void checkSubjectAndTtl(String subject, long ttlSeconds) {
+        if (ttlSeconds < 1 || ttlSeconds > ttlSecondsMax) {
+            throw JsonObjectReader.invalid("a token is valid for 1 to " + ttlSecondsMax + " s");
+        }
+        if (!isValidSubject(subject)) {
+            throw JsonObjectReader.invalid("the user of a token has 1 to " + SUBJECT_CHARS_MAX + " characters");
+        }
+    }
+
+    private String encode(JsonObject claims) {
+        return signer.join()
+                .generateToken(claims, new JWTOptions().setAlgorithm(ALGORITHM).setNoTimestamp(true));
     }
 
     /**
@@ -153,8 +185,9 @@ public final class JwtCodec {
             return new Claims(
                     subject,
                     issuer == null ? "" : issuer,
-                    issuer == null || claims.has(GRANTS) ? AccountJson.grants(claims, GRANTS) : List.of(),
-                    TimeUnit.SECONDS.toMillis(expires + SKEW_SECONDS_MAX));
+                    issuer == null || claims.has(GRANTS) ? TokenGrantsJson.read(claims, GRANTS) : List.of(),
+                    claims.has(ISSUED_MILLIS) ? claims.integer(ISSUED_MILLIS) : TimeUnit.SECONDS.toMillis(issued),
+                    TimeUnit.SECONDS.toMillis(expires));
         } catch (SynapException e) {
             throw e.code() == ErrorCode.WRONG_CREDENTIALS ? e : invalidToken(String.valueOf(e.getMessage()));
         }

@@ -1,11 +1,16 @@
 package io.synap.server.control.account;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.security.TokenClaims;
 import io.synap.server.core.value.JsonObjectReader;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Handlers for login, tokens and the client's own account. Confined to one event loop. */
 final class LoginHandlers {
@@ -19,7 +24,8 @@ final class LoginHandlers {
         registry.add(AccountDescriptors.AUTH_LOGIN, this::login)
                 .add(AccountDescriptors.AUTH_ME, this::describe)
                 .add(AccountDescriptors.CHANGE_PASSWORD, this::changePassword)
-                .add(AccountDescriptors.AUTH_TOKEN, this::newToken);
+                .add(AccountDescriptors.AUTH_TOKEN, this::newToken)
+                .add(AccountDescriptors.AUTH_DISCONNECT, this::disconnect);
     }
 
     private void login(CommandCall call) {
@@ -97,6 +103,7 @@ final class LoginHandlers {
     private void newToken(CommandCall call) {
         JsonObjectReader fields = call.payload();
         long ttlSeconds = ttlSeconds(fields);
+        var _ = fields.requireNode(AccountDescriptors.PERMISSIONS.name());
         String token = accounts.issueScopedToken(
                 call.identity(),
                 call.clientAddress(),
@@ -104,5 +111,27 @@ final class LoginHandlers {
                 GrantListJson.read(fields, AccountDescriptors.PERMISSIONS.name()),
                 ttlSeconds);
         call.out().any(token(token, ttlSeconds));
+    }
+
+    private void disconnect(CommandCall call) {
+        JsonObjectReader fields = call.payload();
+        String issuerName = Objects.requireNonNullElse(fields.textOrNull(AccountDescriptors.ISSUER), "own");
+        call.identity()
+                .permissions()
+                .require(PermissionDomain.SESSIONS, Permission.WRITE, issuerName.getBytes(StandardCharsets.UTF_8));
+        String issuer = switch (issuerName) {
+            case "own" -> AccountAuthenticator.issuerIdOf(call.identity(), call.clientAddress());
+            case "oidc" -> TokenClaims.PROVIDER;
+            case "secret" -> TokenClaims.SECRET;
+            default -> throw JsonObjectReader.invalid("'issuer' must be own, oidc or secret");
+        };
+        String subject = fields.text(AccountDescriptors.USERNAME);
+        long ttlSeconds = fields.integer(
+                AccountDescriptors.EXPIRES_IN_SECONDS, accounts.jwtCodec().ttlSecondsMax());
+        accounts.jwtCodec().checkSubjectAndTtl(subject, ttlSeconds);
+        AccountCallContext caller = new AccountCallContext(call);
+        call.awaitAccounts(
+                accountWriter.revokeTokens(caller.author(), issuer, subject, ttlSeconds),
+                _ -> caller.respondWithMessage("User disconnected"));
     }
 }

@@ -171,7 +171,7 @@ public final class AccessControl {
     }
 
     /** @throws SynapException UNAUTHENTICATED, or NO_PERMISSION if the client could not execute the command with any name */
-    private static void checkPermissions(CommandSpec command, ClientIdentity client) {
+    static void checkPermissions(CommandSpec command, ClientIdentity client) {
         EffectivePermissions permissions = client.permissions();
         if (permissions.isUnlimited() || command.has(RedisCommandFlag.NO_AUTH)) {
             return;

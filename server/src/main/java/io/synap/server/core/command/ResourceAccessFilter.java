@@ -7,22 +7,29 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.value.NativeByteString;
+import java.lang.ref.Reference;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The resource names that a client may use in a command. Handlers authorize each name as they read it, and omit
- * unauthorized names from listings. Immutable, thread-safe.
+ * unauthorized names from listings. Immutable. Thread-safe, except that the {@code require} methods of a
+ * {@linkplain #recordingIn recording} filter are confined to its event loop.
  */
 public final class ResourceAccessFilter {
     /** Allows every name. */
     public static final ResourceAccessFilter ALL =
-            new ResourceAccessFilter(CommandCatalogue.get("command.list"), EffectivePermissions.ALL);
+            new ResourceAccessFilter(CommandCatalogue.get("command.list"), EffectivePermissions.ALL, null);
 
     private final CommandSpec command;
     private final EffectivePermissions permissions;
     private final boolean allowsAllNames;
+    private final @Nullable RenewalChecks renewalChecks;
 
-    private ResourceAccessFilter(CommandSpec command, EffectivePermissions permissions) {
+    private ResourceAccessFilter(
+            CommandSpec command, EffectivePermissions permissions, @Nullable RenewalChecks renewalChecks) {
+        this.renewalChecks = renewalChecks;
         this.command = command;
         this.permissions = permissions;
         this.allowsAllNames = permissions.isUnlimited() || allowsAll(command, permissions);
@@ -38,7 +45,13 @@ public final class ResourceAccessFilter {
     }
 
     public static ResourceAccessFilter of(CommandSpec command, EffectivePermissions permissions) {
-        return permissions.isUnlimited() ? ALL : new ResourceAccessFilter(command, permissions);
+        return permissions.isUnlimited() ? ALL : new ResourceAccessFilter(command, permissions, null);
+    }
+
+    /** Returns a filter that adds each required name to the checks, unless they are null. */
+    public static ResourceAccessFilter recordingIn(
+            @Nullable RenewalChecks checks, CommandSpec command, EffectivePermissions permissions) {
+        return checks == null ? of(command, permissions) : new ResourceAccessFilter(command, permissions, checks);
     }
 
     /** The client's overall permissions. */
@@ -48,12 +61,12 @@ public final class ResourceAccessFilter {
 
     /** Returns a filter that also covers names guarded by a namespace; see {@link EffectivePermissions#unguarded}. */
     public ResourceAccessFilter unguarded() {
-        return of(command, permissions.unguarded());
+        return recordingIn(renewalChecks, command, permissions.unguarded());
     }
 
-    /** Whether every name is allowed, so that no check is needed. */
+    /** Whether every name is allowed and none is recorded, so that no check is needed. */
     public boolean allowsAllNames() {
-        return allowsAllNames;
+        return allowsAllNames && renewalChecks == null;
     }
 
     public boolean contains(NativeRange name) {
@@ -88,6 +101,7 @@ public final class ResourceAccessFilter {
 
     /** @throws SynapException NO_PERMISSION, naming the missing permission, if the name is not allowed */
     public void require(NativeRange name) {
+        recordName(name, ResourceAccessFilter::requireRecorded);
         if (!allowsAllNames) {
             for (Permission permission : command.requiredPermissions()) {
                 permissions.require(command.domain(), permission, name);
@@ -102,7 +116,14 @@ public final class ResourceAccessFilter {
      * @throws SynapException NO_PERMISSION
      */
     public void requireQueue(ShardAccessor access, NativeRange queue) {
-        if (!allowsAllNames && command.writes() && InternalQueues.hasServerJobs(access, queue)) {
+        if (!allowsAllNames() && command.writes() && InternalQueues.hasServerJobs(access, queue)) {
+            requireExplicitQueueGrant(queue);
+        }
+    }
+
+    private void requireExplicitQueueGrant(NativeRange queue) {
+        recordName(queue, ResourceAccessFilter::requireRecordedQueue);
+        if (!allowsAllNames) {
             command.requiredPermissions()
                     .forEach(permission -> permissions.requireExplicitQueueGrant(permission, queue));
         }
@@ -114,6 +135,9 @@ public final class ResourceAccessFilter {
      * @throws SynapException NO_PERMISSION
      */
     public void requireAdditional(Permission permission, NativeRange name) {
+        if (renewalChecks != null) {
+            recordName(name, (filter, copy) -> filter.permissions.require(filter.command.domain(), permission, copy));
+        }
         permissions.require(command.domain(), permission, name);
     }
 
@@ -123,10 +147,35 @@ public final class ResourceAccessFilter {
      * @throws SynapException NO_PERMISSION
      */
     public void requirePattern(byte[] pattern) {
+        if (renewalChecks != null) {
+            record(renewalChecks, command, pattern, ResourceAccessFilter::requirePattern);
+        }
         if (!allowsAllNames) {
             for (Permission permission : command.requiredPermissions()) {
                 permissions.requirePattern(command.domain(), permission, pattern);
             }
         }
+    }
+
+    /** Static, so that the check does not retain the permissions of the former token. */
+    private static void record(
+            RenewalChecks checks, CommandSpec command, byte[] name, BiConsumer<ResourceAccessFilter, byte[]> check) {
+        checks.add(renewed -> check.accept(of(command, renewed.permissions().unguarded()), name));
+    }
+
+    private void recordName(NativeRange name, BiConsumer<ResourceAccessFilter, byte[]> check) {
+        if (renewalChecks != null) {
+            record(renewalChecks, command, name.toArray(), check);
+        }
+    }
+
+    private void requireRecorded(byte[] name) {
+        command.requiredPermissions().forEach(permission -> permissions.require(command.domain(), permission, name));
+    }
+
+    private void requireRecordedQueue(byte[] name) {
+        NativeByteString queue = new NativeByteString().set(name);
+        requireExplicitQueueGrant(queue);
+        Reference.reachabilityFence(queue);
     }
 }

@@ -17,8 +17,10 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,25 @@ public interface CommandCall {
 
     /** The identity of the client. */
     ClientIdentity identity();
+
+    /**
+     * Registers a callback for each renewal of the client's credentials while this call's subscription or wait lasts. It
+     * ends them by throwing {@link SynapException}. Names required of {@link #accessFilter} need no callback.
+     */
+    default void onRenewal(Consumer<ClientIdentity> check) {}
+
+    /** Runs a permission check, and repeats it {@linkplain #onRenewal on each renewal}. */
+    default void authorize(Consumer<ClientIdentity> check) {
+        check.accept(identity());
+        onRenewal(check);
+    }
+
+    /** Returns a thread-safe source of the client's identity that follows renewals, for a subscription's event filter. */
+    default Supplier<ClientIdentity> renewableIdentity() {
+        AtomicReference<ClientIdentity> current = new AtomicReference<>(identity());
+        onRenewal(current::set);
+        return current::get;
+    }
 
     /** The ID of the client's connection in the client list; 0 for an in-process client. */
     long clientId();

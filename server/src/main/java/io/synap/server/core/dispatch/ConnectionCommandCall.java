@@ -2,10 +2,14 @@ package io.synap.server.core.dispatch;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.RenewalChecks;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +35,10 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     private @Nullable Runnable disconnectAction;
     private @Nullable String subscriptionName;
     private boolean deferred;
+    private @Nullable RenewalChecks renewalChecks;
+
+    /** Why the client's renewed token does not allow this call; null if it does. */
+    private @Nullable SynapException renewalRefusal;
 
     /** Returns the metric label for a subscription: the command name up to its first dot, such as {@code stream}. */
     public static String kindOf(String command) {
@@ -123,6 +131,10 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
      * later wait time out immediately.
      */
     public final boolean cancelWait() {
+        return abortWait(new SynapException(ErrorCode.CANCELLED));
+    }
+
+    private boolean abortWait(SynapException reason) {
         Runnable stop = stopWait;
         if (stop == null) {
             waitedMillis = WAITED_MILLIS_MAX;
@@ -130,7 +142,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         }
         stopWait = null;
         stop.run();
-        executor().replyScheduler().completeCancelled(this);
+        executor().replyScheduler().completeAborted(this, reason);
         return true;
     }
 
@@ -150,7 +162,14 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     public final <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         markDeferred();
         retainedBy(stage);
-        executor().replyScheduler().respondWhenComplete(this, stage, reply.andThen(value -> endResult()));
+        executor().replyScheduler().respondWhenComplete(this, stage, value -> {
+            // The result of a write is still sent, because it can hold dequeued messages.
+            if (renewalRefusal != null && !writes()) {
+                throw renewalRefusal;
+            }
+            reply.accept(value);
+            endResult();
+        });
     }
 
     /** Ends the span of the command, if it is traced. */
@@ -187,6 +206,41 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     /** Sets the name for a subscription that the client has not named. */
     public final void subscriptionName(@Nullable String name) {
         subscriptionName = name;
+    }
+
+    /** Opens a subscription, and attaches it to its sink with the permission checks that it has passed. */
+    protected final SubscriptionHandle openSubscription(SubscriptionSource source, ConnectionSubscriptionSink sink) {
+        renewalChecks =
+                identity().equals(ClientIdentity.OPEN) ? null : new RenewalChecks(Objects.requireNonNull(command()));
+        SubscriptionHandle handle = source.open(this, sink);
+        authState().noteSubscriptionOrWait();
+        sink.opened(handle);
+        sink.setRenewalChecks(renewalChecks);
+        return handle;
+    }
+
+    @Override
+    protected final @Nullable RenewalChecks renewalChecks() {
+        if (renewalChecks == null && mayWait() && identity().token() != null) {
+            renewalChecks = new RenewalChecks(Objects.requireNonNull(command()));
+        }
+        return renewalChecks;
+    }
+
+    @Override
+    public final void onRenewal(Consumer<ClientIdentity> check) {
+        RenewalChecks checks = renewalChecks();
+        if (checks != null) {
+            checks.add(check);
+        }
+    }
+
+    /** Fails a waiting call that the client's renewed credentials do not allow. */
+    public final void reauthorize() {
+        renewalRefusal = renewalChecks == null ? null : renewalChecks.refusal(identity());
+        if (renewalRefusal != null) {
+            var _ = abortWait(renewalRefusal);
+        }
     }
 
     /** Records the subscription that the command has opened. Its events are sent after the reply. */

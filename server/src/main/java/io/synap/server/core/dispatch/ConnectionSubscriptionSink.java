@@ -3,6 +3,7 @@ package io.synap.server.core.dispatch;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.RenewalChecks;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,10 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
 
     private @Nullable String cursor;
     private @Nullable SubscriptionHandle subscription;
+
+    /** Null without authentication, and for a placeholder: the node that serves a subscription checks it. */
+    private @Nullable RenewalChecks renewalChecks;
+
     private boolean started;
 
     /** Whether the connection was full and will call {@link #resume} once it is writable. */
@@ -188,6 +193,21 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         } else {
             markEnded();
             connection.onSoleSubscriptionEnded(clientError);
+        }
+    }
+
+    void setRenewalChecks(@Nullable RenewalChecks checks) {
+        renewalChecks = checks;
+    }
+
+    /** Ends the subscription if the client's renewed credentials do not allow it. */
+    public void reauthorize() {
+        SynapException refusal = ended || renewalChecks == null
+                ? null
+                : renewalChecks.refusal(connection.authState().identity());
+        if (refusal != null && subscription != null) {
+            subscription.close();
+            end(refusal);
         }
     }
 

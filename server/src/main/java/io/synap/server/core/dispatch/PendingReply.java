@@ -10,6 +10,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.RenewalChecks;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.hook.HookSession;
@@ -118,6 +119,9 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Stops the wait for data without replying. Non-null only while the request waits and has consumed nothing. */
     @Nullable
     Runnable stopWait;
+
+    /** Whether {@link #stopWait} was called, and the request has failed. */
+    boolean isWaitAborted;
 
     /** The client context that is sent with hook calls; null until a hook needs it. It ends with this reply. */
     private @Nullable HookSession hookSession;
@@ -254,8 +258,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return code.retryIsSafe()
                 || code.httpStatus() == HTTP_UNAUTHORIZED
                 || code == ErrorCode.NO_PERMISSION
-                || code == ErrorCode.HOOK_REFUSED
-                || code == ErrorCode.HOOK_FAILED;
+                || code == ErrorCode.HOOK_REFUSED;
     }
 
     /** The client's session for hook calls; null if no hook has needed it. */
@@ -356,7 +359,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         if (spec == null) {
             throw new IllegalStateException("no command");
         }
-        return ResourceAccessFilter.of(spec, identity().permissions());
+        return ResourceAccessFilter.recordingIn(
+                renewalChecks(), spec, identity().permissions());
+    }
+
+    /** Where the permission checks of the command are recorded; null if a renewal cannot affect it. */
+    protected @Nullable RenewalChecks renewalChecks() {
+        return null;
     }
 
     /** Tells the metrics the name of the queue, room, topic or group that the command uses. */

@@ -422,7 +422,7 @@ public final class ReplyScheduler {
         stage.whenComplete((value, failure) -> loop.execute(() -> {
             reply.stopWait = null;
             reply.setHoldsLaterCommands(false);
-            if (reply.isCancelled()) {
+            if (reply.isWaitAborted) {
                 return;
             }
             if (reply.isClientDisconnected()) {
@@ -442,10 +442,11 @@ public final class ReplyScheduler {
         }));
     }
 
-    /** Fails a waiting request that its client has cancelled. */
-    void completeCancelled(PendingReply reply) {
-        reply.fail(ErrorCode.CANCELLED, ErrorCode.CANCELLED.message());
-        // If the idempotency session records rejections, sendWhenDurable() logs the cancellation first. Otherwise there
+    /** Fails a waiting request whose wait was stopped. */
+    void completeAborted(PendingReply reply, SynapException reason) {
+        reply.isWaitAborted = true;
+        fail(reply, reason);
+        // If the idempotency session records rejections, sendWhenDurable() logs this one first. Otherwise there
         // is no log position to wait for.
         if (reply.session != null && access.lateAttempts().remembersNoOps(reply.session)) {
             sendWhenDurable(reply);

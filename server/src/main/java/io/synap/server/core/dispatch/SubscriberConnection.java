@@ -23,6 +23,9 @@ public interface SubscriberConnection {
      */
     boolean hasSubscriptionsOrWaits();
 
+    /** Called after a renewal of the credentials, for the work that {@link #subscriptions} does not hold. */
+    default void reauthorizeWaitsAndPathSubscription() {}
+
     int subscriptionsMax();
 
     SubscriptionMetrics metrics();

@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,8 @@ public interface SubscriberSession {
     /** The client of the connection. */
     ConnectionAuthState authState();
 
-    boolean hasSubscriptionsOrWaits();
+    /** Sets the identity after a login. A renewal ends the subscriptions and waits that it does not allow. */
+    void authenticate(ClientIdentity identity);
 
     /** The subscription of that name; null if it does not exist. */
     @Nullable

@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -45,8 +46,12 @@ public final class SubscriptionRegistry implements SubscriberSession {
     }
 
     @Override
-    public boolean hasSubscriptionsOrWaits() {
-        return connection.hasSubscriptionsOrWaits();
+    public void authenticate(ClientIdentity identity) {
+        if (authState().renew(identity, connection.hasSubscriptionsOrWaits())) {
+            // Waits end first, so that they do not receive the messages that a closed consumer returns.
+            connection.reauthorizeWaitsAndPathSubscription();
+            new ArrayList<>(sinks.values()).forEach(ConnectionSubscriptionSink::reauthorize);
+        }
     }
 
     @Override
@@ -59,9 +64,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
         request.subscriptionName(name);
         ConnectionSubscriptionSink sink = new ConnectionSubscriptionSink(
                 connection, name, ConnectionCommandCall.kindOf(request.commandName()), credit(call.arguments()));
-        SubscriptionHandle subscription = source.open(call, sink);
-        authState().noteSubscriptionOrWait();
-        sink.opened(subscription);
+        SubscriptionHandle subscription = request.openSubscription(source, sink);
         sinks.put(name, sink);
         request.onSubscribed(sink);
         request.whenReady(subscription, () -> writeSubscribeResponse(call, name, subscription));

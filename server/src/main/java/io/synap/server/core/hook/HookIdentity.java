@@ -3,6 +3,7 @@ package io.synap.server.core.hook;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.TokenClaims;
 import java.time.Clock;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,7 @@ final class HookIdentity implements ClientIdentity {
     @Override
     public boolean isValid() {
         boolean expired = connectResponse.expiresMillis() != 0 && clock.millis() >= connectResponse.expiresMillis();
-        return !expired && (assignedUserPermissions != null || authenticated.isValid());
+        return !expired && (assignedUserPermissions == null ? authenticated.isValid() : !isTokenRevoked());
     }
 
     @Override
@@ -84,5 +85,15 @@ final class HookIdentity implements ClientIdentity {
     @Override
     public void auditRefusal(String user, String command, String address, SynapException reason) {
         authenticated.auditRefusal(user, command, address, reason);
+    }
+
+    @Override
+    public @Nullable TokenClaims token() {
+        return authenticated.token();
+    }
+
+    @Override
+    public boolean isTokenRevoked() {
+        return authenticated.isTokenRevoked();
     }
 }

@@ -71,6 +71,9 @@ public final class FeatureLevel {
     /** The level from which members know the action {@code watch} in accounts and tokens. */
     public static final int WATCH_GRANTS = 8;
 
+    /** The level from which members know token revocations, and grants on the sessions resource. */
+    public static final int TOKEN_REVOCATIONS = 8;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
     /** The system record that stores the level. */

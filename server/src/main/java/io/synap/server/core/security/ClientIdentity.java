@@ -2,6 +2,7 @@ package io.synap.server.core.security;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import org.jspecify.annotations.Nullable;
 
 /** The identity of a client. Thread-safe. Changes to its account take effect immediately, even on open connections. */
 public interface ClientIdentity {
@@ -56,6 +57,16 @@ public interface ClientIdentity {
     /** Whether a change of the stored accounts can invalidate this identity. */
     default boolean isRevocable() {
         return true;
+    }
+
+    /** The token with which the client has authenticated; null for any other credential. */
+    default @Nullable TokenClaims token() {
+        return null;
+    }
+
+    /** Whether a backend has revoked the client's token. */
+    default boolean isTokenRevoked() {
+        return false;
     }
 
     /** The current permissions; none if the identity is not valid. */

@@ -14,6 +14,8 @@ public final class ConnectionAuthState {
     /** Whether a subscription was opened under permissions that differ from {@link #lastPermissions}. */
     private boolean hasStaleSubscriptions;
 
+    private boolean hasUnrecordedWaits;
+
     private @Nullable String credentials;
     private @Nullable ClientRateLimiter rateLimiter;
     private UnaryOperator<ClientIdentity> restriction = UnaryOperator.identity();
@@ -63,6 +65,27 @@ public final class ConnectionAuthState {
         EffectivePermissions before = lastPermissions;
         identity(restriction.apply(authenticated));
         hasStaleSubscriptions = isSubscribed && (hasStaleSubscriptions || !lastPermissions.equals(before));
+    }
+
+    /**
+     * Like {@link #identity(ClientIdentity, boolean)}, for a transport that can end single subscriptions. Another token of
+     * the same user may then have different permissions.
+     *
+     * @return whether the connection stays open, so that the caller must authorize its subscriptions and waits again
+     */
+    public boolean renew(ClientIdentity authenticated, boolean isSubscribed) {
+        ClientIdentity former = identity;
+        boolean wasStale = hasStaleSubscriptions;
+        identity(authenticated, isSubscribed);
+        // The waits of a client without a token have recorded no checks.
+        hasUnrecordedWaits = isSubscribed && (hasUnrecordedWaits || former.token() == null);
+        if (!hasUnrecordedWaits
+                && identity.token() != null
+                && former.user().equals(identity.user())
+                && former.hasAccount() == identity.hasAccount()) {
+            hasStaleSubscriptions &= wasStale;
+        }
+        return !hasStaleSubscriptions;
     }
 
     /**

@@ -114,12 +114,12 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
     }
 
     /**
-     * Returns the domains of this grant. The REPLAY domain lets a client resend recorded requests to other hosts, so
-     * {@code *} includes it only for an administrator, who could grant it anyway.
+     * Returns the domains of this grant. The REPLAY domain lets a client resend recorded requests to other hosts, and
+     * SESSIONS lets it disconnect users. So {@code *} includes them only for an administrator, who could grant them anyway.
      */
     Set<PermissionDomain> domains() {
         return resource.equals(ALL) && !permissions.contains(Permission.ADMIN)
-                ? EnumSet.complementOf(EnumSet.of(PermissionDomain.REPLAY))
+                ? EnumSet.complementOf(EnumSet.of(PermissionDomain.REPLAY, PermissionDomain.SESSIONS))
                 : domains(resource);
     }
 
@@ -137,7 +137,10 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
             if (domain != PermissionDomain.QUEUE) {
                 domainPermissions.remove(Permission.INSPECT);
             }
-            if (!removed.contains(domain) && !domainPermissions.isEmpty()) {
+            // Naming SESSIONS would need a higher feature level than the wildcard does.
+            boolean isOmitted =
+                    removed.contains(domain) || (domain == PermissionDomain.SESSIONS && resource.equals(ALL));
+            if (!isOmitted && !domainPermissions.isEmpty()) {
                 remaining.add(new PermissionGrant(resource.equals(ALL) ? domain.text() : resource, domainPermissions));
             }
         }

@@ -29,9 +29,10 @@ final class ChangeFeedArguments {
             families.add(family(name));
         }
         return new ChangeFeedFilter(
-                families,
-                validatePatterns(texts(call.arguments(), ChangeFeedDescriptors.MATCH.name())),
-                call.accessFilter().permissions());
+                        families,
+                        validatePatterns(texts(call.arguments(), ChangeFeedDescriptors.MATCH.name())),
+                        call.accessFilter().permissions())
+                .followingRenewals(call);
     }
 
     /**
@@ -45,7 +46,8 @@ final class ChangeFeedArguments {
         ResourceAccessFilter allowed = call.accessFilter();
         NativeByteString name = new NativeByteString();
         keys.stream().filter(key -> !isPattern(key)).forEach(key -> allowed.require(name.set(key)));
-        return ChangeFeedFilter.ofKeys(validatePatterns(keys), allowed.permissions());
+        return ChangeFeedFilter.ofKeys(validatePatterns(keys), allowed.permissions())
+                .followingRenewals(call);
     }
 
     private static ChangedObjectType family(String name) {

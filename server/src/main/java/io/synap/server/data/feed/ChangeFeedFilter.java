@@ -4,6 +4,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.Glob;
+import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.data.feed.ChangeFeedEntry.Detail;
 import java.nio.charset.StandardCharsets;
@@ -11,16 +12,17 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Selects changes by object type ("family"), by name patterns, and by what the client may read. A change that affects
- * all keys, such as a flush, matches every key pattern. Immutable, thread-safe.
+ * all keys, such as a flush, matches every key pattern. Thread-safe.
  */
 public final class ChangeFeedFilter {
     private final EnumSet<ChangedObjectType> families;
     private final List<String> patternTexts;
     private final List<Glob> patterns;
-    private final EffectivePermissions permissions;
+    private final AtomicReference<EffectivePermissions> permissions;
     private final boolean allDatabases;
     private final long pinnedShards;
 
@@ -30,19 +32,23 @@ public final class ChangeFeedFilter {
      * @param permissions the client's permissions
      */
     public ChangeFeedFilter(Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions permissions) {
-        this(families, patterns, permissions, /* allDatabases= */ true, 0);
+        this(families, patterns, new AtomicReference<>(permissions), /* allDatabases= */ true, 0);
     }
 
     /** Creates the filter of a key watch, which sees only database 0, like the commands that read the keys. */
     public static ChangeFeedFilter ofKeys(List<String> patterns, EffectivePermissions permissions) {
         return new ChangeFeedFilter(
-                EnumSet.of(ChangedObjectType.KV), patterns, permissions, /* allDatabases= */ false, 0);
+                EnumSet.of(ChangedObjectType.KV),
+                patterns,
+                new AtomicReference<>(permissions),
+                /* allDatabases= */ false,
+                0);
     }
 
     private ChangeFeedFilter(
             Set<ChangedObjectType> families,
             List<String> patterns,
-            EffectivePermissions permissions,
+            AtomicReference<EffectivePermissions> permissions,
             boolean allDatabases,
             long pinnedShards) {
         this.pinnedShards = pinnedShards;
@@ -58,6 +64,12 @@ public final class ChangeFeedFilter {
     /** Returns a filter whose reader ends just before a migration of one of these shards; bit i is shard i. */
     ChangeFeedFilter untilMigrationOf(long shards) {
         return new ChangeFeedFilter(families, patternTexts, permissions, allDatabases, shards);
+    }
+
+    /** Makes this filter, and those derived from it, use the permissions of the client's latest credentials. */
+    ChangeFeedFilter followingRenewals(CommandCall call) {
+        call.onRenewal(renewed -> permissions.set(renewed.permissions()));
+        return this;
     }
 
     boolean isKeyWatch() {
@@ -87,7 +99,7 @@ public final class ChangeFeedFilter {
         if (!families.contains(change.objectType()) || (!allDatabases && !change.affectsDatabaseZero())) {
             return false;
         }
-        if (!permissions.isUnlimited() && !mayRead(change)) {
+        if (!permissions.get().isUnlimited() && !mayRead(change)) {
             return false;
         }
         if (patterns.isEmpty()) {
@@ -112,15 +124,15 @@ public final class ChangeFeedFilter {
         } else if (change.detail() instanceof Detail.RenamedFrom renamed) {
             other = renamed.source();
         }
-        boolean readable =
-                other == null || permissions.allows(change.objectType().domain(), Permission.WATCH, other.toArray());
+        boolean readable = other == null
+                || permissions.get().allows(change.objectType().domain(), Permission.WATCH, other.toArray());
         return readable ? change : change.withoutRenameCounterpart();
     }
 
     private boolean mayRead(ChangeHeader change) {
         PermissionDomain domain = change.objectType().domain();
         return change.hasName()
-                ? permissions.allows(domain, Permission.WATCH, change.nameAddress(), change.nameLength())
-                : permissions.allowsAny(domain, Permission.WATCH);
+                ? permissions.get().allows(domain, Permission.WATCH, change.nameAddress(), change.nameLength())
+                : permissions.get().allowsAny(domain, Permission.WATCH);
     }
 }

@@ -53,7 +53,9 @@ public record PresenceJoinRequest(String member, Bytes info) {
             CommandCall call, NativeByteString room, NamespaceAuthorizer.NamespacePolicy policy) {
         ensurePresenceEnabled(policy);
         if (!member.isEmpty()) {
-            call.identity().permissionsAs(member).require(PermissionDomain.STREAM, Permission.WRITE, room);
+            byte[] name = room.toArray();
+            call.authorize(
+                    client -> client.permissionsAs(member).require(PermissionDomain.STREAM, Permission.WRITE, name));
         }
         boolean joinsAutomatically = member.isEmpty() && policy.presence() == Namespace.Presence.AUTOMATIC;
         return new PresenceJoinRequest(

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     private final ChannelSubscriptionSource source;
     private final Options options;
     private final SubscriptionSink sink;
-    private final ClientIdentity client;
+    private final Supplier<ClientIdentity> client;
     private final Map<String, PubSubSubscription> topics = new LinkedHashMap<>();
     private final ArrayDeque<PubSubMessage> buffer = new ArrayDeque<>();
     private long bufferedBytes;
@@ -70,7 +71,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     private volatile boolean isBacklogged;
 
     ChannelSubscription(
-            ChannelSubscriptionSource source, Options options, SubscriptionSink sink, ClientIdentity client) {
+            ChannelSubscriptionSource source, Options options, SubscriptionSink sink, Supplier<ClientIdentity> client) {
         this.client = client;
         this.source = source;
         this.options = options;
@@ -140,7 +141,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     @Override
     public EffectivePermissions permissions() {
-        return client.permissions();
+        return client.get().permissions();
     }
 
     @Override

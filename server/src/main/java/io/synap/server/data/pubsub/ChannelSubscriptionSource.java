@@ -98,7 +98,7 @@ final class ChannelSubscriptionSource {
     }
 
     private SubscriptionHandle open(CommandCall call, SubscriptionSink sink, @Nullable SubscriberSession session) {
-        ChannelSubscription subscription = new ChannelSubscription(this, options(call), sink, call.identity());
+        ChannelSubscription subscription = new ChannelSubscription(this, options(call), sink, call.renewableIdentity());
         subscription.subscribe();
         if (session != null) {
             subscriptionsBySession
@@ -117,7 +117,7 @@ final class ChannelSubscriptionSource {
             throw JsonObjectReader.invalid("'group' must have at most " + NAME_CHARS_MAX + " characters");
         }
         if (group != null && !group.isEmpty()) {
-            requireQueueGroupPermission(call.identity(), topics);
+            call.authorize(client -> requireQueueGroupPermission(client, topics));
         }
         long buffer = arguments.integer(PubSubDescriptors.BUFFER, limits.messagesMax());
         if (!PubSubDescriptors.BUFFER.isInRange(buffer) || buffer > limits.messagesMax()) {

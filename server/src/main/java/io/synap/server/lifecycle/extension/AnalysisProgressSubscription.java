@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +51,7 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
     }
 
     private final SubscriptionSink sink;
-    private final ClientIdentity identity;
+    private final Supplier<ClientIdentity> identity;
     private final @Nullable String project;
     private final @Nullable AnalysisId id;
     private final Function<SubscriptionSink, SubscriptionHandle> roomSubscriber;
@@ -70,7 +71,7 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
     /** @param id if not null, only the events of this analysis are sent */
     AnalysisProgressSubscription(
             SubscriptionSink sink,
-            ClientIdentity identity,
+            Supplier<ClientIdentity> identity,
             @Nullable String project,
             @Nullable AnalysisId id,
             Function<SubscriptionSink, SubscriptionHandle> roomSubscriber) {
@@ -154,7 +155,7 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
         boolean matches = id != null
                 ? id.text().equals(status.analysisId()) && !hasSentFinalStatus
                 : project == null || project.equals(status.project());
-        if (matches && ExtensionCaller.hasProjectPermission(identity, Permission.READ, status.project())) {
+        if (matches && ExtensionCaller.hasProjectPermission(identity.get(), Permission.READ, status.project())) {
             hasSentFinalStatus = !status.type().equals("progress");
             sink.send(new Event(status, cursor));
         }

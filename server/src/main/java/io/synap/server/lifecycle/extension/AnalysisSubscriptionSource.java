@@ -6,7 +6,6 @@ import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.descriptor.LogAnalysisDescriptors;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Permission;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.SubscriptionHandle;
@@ -50,12 +49,12 @@ public final class AnalysisSubscriptionSource implements ExtensionSubscriptionSo
                 idText == null ? null : project == null ? AnalysisId.parse(idText) : AnalysisId.parse(idText, project);
         project = id == null ? project : id.project();
         if (project != null) {
-            ExtensionCaller.require(call.identity(), Permission.READ, project);
+            ExtensionCaller.authorizeSubscription(call, project);
         }
         ObjectNode start = fields.retain("cursor").put("from", "first");
         AnalysisProgressSubscription subscription = new AnalysisProgressSubscription(
                 sink,
-                call.identity(),
+                call.renewableIdentity(),
                 project,
                 id,
                 statusSink -> rooms.follow(AnalysisStatusEvent.ROOM, JsonObjectReader.of(start), statusSink));

@@ -21,6 +21,7 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens subscriptions to the per-minute request metrics of API monitoring. Confined to one event loop. */
@@ -50,9 +51,9 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
         host.ensureEnabled();
         ObjectNode arguments = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         String project = JsonObjectReader.of(arguments).textOrNull("project");
-        ClientIdentity identity = call.identity();
+        Supplier<ClientIdentity> identity = call.renewableIdentity();
         if (project != null) {
-            ExtensionCaller.require(identity, Permission.READ, project);
+            ExtensionCaller.authorizeSubscription(call, project);
             // Throws PROJECT_NOT_FOUND if the project does not exist.
             var _ = tails.resolveStart(project, arguments.objectNode());
         }
@@ -60,7 +61,7 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
                 sink,
                 project,
                 new RequestMetricFeed(
-                        arguments, id -> ExtensionCaller.hasProjectPermission(identity, Permission.READ, id)));
+                        arguments, id -> ExtensionCaller.hasProjectPermission(identity.get(), Permission.READ, id)));
     }
 
     /** {@code metric-update}: {@code {window}}. */

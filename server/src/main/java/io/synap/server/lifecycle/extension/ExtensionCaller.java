@@ -7,6 +7,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
@@ -61,6 +62,10 @@ public record ExtensionCaller(
     @Override
     public void require(Permission permission, String project) {
         require(identity, permission, project);
+    }
+
+    static void authorizeSubscription(CommandCall call, String project) {
+        call.authorize(client -> require(client, Permission.READ, project));
     }
 
     static void require(ClientIdentity identity, Permission permission, String project) {

@@ -83,7 +83,7 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
         host.ensureEnabled();
         call.name(0, projectNameBuffer, "project");
         String project = new String(projectNameBuffer.toArray(), StandardCharsets.UTF_8);
-        ExtensionCaller.require(call.identity(), Permission.READ, project);
+        ExtensionCaller.authorizeSubscription(call, project);
         ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         return openProjectTail(project, filters, /* isSingleProject= */ true, sink);
     }
@@ -174,7 +174,7 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
         public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
             host.ensureEnabled();
             String project = project(call);
-            ExtensionCaller.require(call.identity(), Permission.READ, project);
+            ExtensionCaller.authorizeSubscription(call, project);
             ObjectNode arguments = ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS);
             LokiTailRequest request = new LokiTailRequest(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
             ObjectNode noFilters = arguments.objectNode();

@@ -6,7 +6,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.header.HeaderNames;
+import io.vertx.core.http.HttpMethod;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
 /** Writes errors as RFC 9457 problems, and in the form of the hivellm/synap-compatible API. Thread-safe. */
@@ -18,12 +20,19 @@ final class ProblemDetailsWriter {
      */
     private static final Pattern MONITORING = Pattern.compile("(monitor|replay|jobs|trace)\\.");
 
+    private static final int RECONNECT_MILLIS_MIN = 1_000;
+    private static final int RECONNECT_MILLIS_MAX = 5_000;
+
     private ProblemDetailsWriter() {}
 
     /** Writes an error response in the route's error format. */
     static void write(HttpServerExchange exchange, ErrorCode code, String detail) {
         if (exchange.transformingCall != null) {
             exchange.transformingCall.fail(code, detail);
+            return;
+        }
+        if (isBackendOutage(exchange, code) && isEventSource(exchange)) {
+            writeReconnect(exchange, code);
             return;
         }
         exchange.setStatus(code.httpStatus());
@@ -46,6 +55,27 @@ final class ProblemDetailsWriter {
             out.endObject();
         }
         addHeaders(exchange, code);
+    }
+
+    /** A backend that does not respond causes OVERLOADED, when the pending hook calls reach their limit. */
+    private static boolean isBackendOutage(HttpServerExchange exchange, ErrorCode code) {
+        return code == ErrorCode.HOOK_FAILED
+                || code == ErrorCode.ISSUER_UNAVAILABLE
+                || (code == ErrorCode.OVERLOADED && exchange.hookSession() != null);
+    }
+
+    private static boolean isEventSource(HttpServerExchange exchange) {
+        return exchange.request().method().equals(HttpMethod.GET)
+                && "text/event-stream".equals(exchange.header(HeaderNames.ACCEPT));
+    }
+
+    /** Writes a stream without events, because an {@code EventSource} never reconnects after an error status. */
+    private static void writeReconnect(HttpServerExchange exchange, ErrorCode code) {
+        int delayMillis = ThreadLocalRandom.current().nextInt(RECONNECT_MILLIS_MIN, RECONNECT_MILLIS_MAX);
+        exchange.setContentType(HeaderNames.EVENT_STREAM)
+                .addResponseHeader(HeaderNames.CACHE_CONTROL, HeaderNames.NO_STORE_NO_TRANSFORM)
+                .out()
+                .raw(("retry: " + delayMillis + "\n\n: " + code.name() + "\n\n").getBytes(StandardCharsets.US_ASCII));
     }
 
     /** Writes the error in an extension's own format. Returns false if no extension has a format for it. */

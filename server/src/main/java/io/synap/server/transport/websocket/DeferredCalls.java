@@ -79,4 +79,8 @@ final class DeferredCalls {
     void clientDisconnected() {
         List.copyOf(calls).forEach(WebSocketCall::clientDisconnected);
     }
+
+    void reauthorize() {
+        List.copyOf(calls).forEach(WebSocketCall::reauthorize);
+    }
 }

@@ -143,9 +143,9 @@ final class ForwardingLinkServer {
      */
     void onLoginCompleted(@Nullable ErrorCode refusal) {
         loggingIn = false;
-        if (refusal == ErrorCode.OVERLOADED) {
-            // After a failover, all links log in at once, which can overload this node. Draining returns the requests
-            // to the sender, which retries them on another link.
+        if (refusal != null && refusal.retryIsSafe()) {
+            // After a failover, all links log in at once, which can overload this node. The identity provider can
+            // be unavailable too. Draining returns the requests to the sender, which retries them on another link.
             startDraining();
         } else if (refusal != null) {
             connection.close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");

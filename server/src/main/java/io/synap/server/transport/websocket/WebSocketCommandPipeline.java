@@ -465,6 +465,12 @@ final class WebSocketCommandPipeline {
         return connection.subscriptionCount() > 0 || (deferredCalls != null && deferredCalls.hasOtherThanLogin());
     }
 
+    void reauthorizeWaits() {
+        if (deferredCalls != null) {
+            deferredCalls.reauthorize();
+        }
+    }
+
     boolean hasLocalWait() {
         return deferredCalls != null && deferredCalls.hasLocalWait();
     }

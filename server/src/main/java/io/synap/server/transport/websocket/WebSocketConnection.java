@@ -481,6 +481,12 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         pipeline.cancelAll();
     }
 
+    void reauthorizePathSubscription() {
+        if (pathSink != null) {
+            pathSink.reauthorize();
+        }
+    }
+
     void closePathSubscription() {
         ConnectionSubscriptionSink sink = pathSink;
         pathSink = null;

@@ -120,4 +120,10 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
             link.onSubscriptionEnded(name);
         }
     }
+
+    @Override
+    public void reauthorizeWaitsAndPathSubscription() {
+        connection.pipeline().reauthorizeWaits();
+        connection.reauthorizePathSubscription();
+    }
 }

@@ -128,9 +128,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
                 null,
                 ConnectionCommandCall.kindOf(subscriptionRoute.command()),
                 SubscriptionRegistry.credit(query));
-        SubscriptionHandle subscription = subscriptionRoute.source().open(this, newSink);
-        authState().noteSubscriptionOrWait();
-        newSink.opened(subscription);
+        SubscriptionHandle subscription = openSubscription(subscriptionRoute.source(), newSink);
         sink = newSink;
         // Only a queue consumer, or a subscription whose URL accepts a cursor, can resume on another leader.
         if (leaderSubscription != null

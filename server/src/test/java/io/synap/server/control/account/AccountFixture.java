@@ -87,6 +87,7 @@ public final class AccountFixture implements AutoCloseable {
     public static List<PermissionGrant> granted(String names) {
         return Stream.of(PermissionDomain.values())
                 .filter(domain -> domain != PermissionDomain.ADMIN || names.equals("*"))
+                .filter(domain -> domain != PermissionDomain.SESSIONS)
                 .map(domain -> grant(domain.text() + ":" + names, "read", "write", "configure"))
                 .toList();
     }

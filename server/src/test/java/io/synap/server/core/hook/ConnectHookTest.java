@@ -158,6 +158,36 @@ class ConnectHookTest {
     }
 
     @Test
+    void hookOutageLetsAnEventSourceReconnectAndIsRetryableForOtherClients() {
+        BACKEND.on("connect", user, 503, "");
+
+        assertThat(SERVER.get(EVENTS, "Cookie", "session=" + user, "Accept", "text/event-stream"))
+                .satisfies(answer -> {
+                    assertThat(answer.status()).isEqualTo(200);
+                    assertThat(answer.text()).matches("retry: \\d{4}\n\n: HOOK_FAILED\n\n");
+                });
+        assertThat(SERVER.get(EVENTS, "Cookie", "session=" + user).text())
+                .contains("HOOK_FAILED", "\"retry_is_safe\":true");
+    }
+
+    @Test
+    void renewalKeepsAGuardedSubscriptionWithoutTheBackendUntilTheUserIsDisconnected() throws Exception {
+        String room = HookServerFixture.room("chat." + user);
+        try (JsonWebSocketClient socket = socket(user)) {
+            assertThat(code(socket.ask("stream.subscribe", "{'room':'" + room + "'}")))
+                    .isEqualTo("ok");
+            BACKEND.on("subscribe", user, 503, "");
+
+            assertThat(code(socket.ask("connection.auth", "{'token':'" + HookServerFixture.token(user) + "'}")))
+                    .isEqualTo("ok");
+
+            assertThat(socket.ask("subscription.list", "{}").toString()).contains(room);
+            var _ = HookServerFixture.admin("POST", "/auth/disconnect", "{'username':'" + user + "'}");
+            assertThat(socket.next().path("closed").asInt()).isEqualTo(4401);
+        }
+    }
+
+    @Test
     void hookRejectionFailsSseRequestWithReason() {
         BACKEND.on("connect", user, 403, "{'reason':'you are banned'}");
 

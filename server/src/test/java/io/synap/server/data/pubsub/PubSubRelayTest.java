@@ -95,7 +95,7 @@ class PubSubRelayTest {
                             hubs.get(member), new SlowSubscriberLimits(99, 1 << 20, false), 1, new SplittableRandom(1)),
                     new ChannelSubscription.Options("worker", List.of(channel), group, 99, false, false),
                     this,
-                    ClientIdentity.OPEN);
+                    () -> ClientIdentity.OPEN);
             subscription.subscribe();
         }
 

@@ -139,6 +139,8 @@ public final class StreamServiceAdapter {
         }
         // Require that this node serves the partition's shard, because other shard groups may not know the topic.
         access().requireShardsServed(1L << HashSlots.shardOf(name));
+        // Records the topic for the renewal of the token.
+        call.accessFilter().require(scratchName);
         return access().isPartitionRoom(name);
     }
 

@@ -2,6 +2,7 @@ package io.synap.server.data.stream.subscription;
 
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -100,7 +101,8 @@ public final class RoomSubscriptionSource {
         PresenceOptions presenceOptions = presenceOptions(call, PresenceJoinRequest.find(call), policy);
         Bytes name = Bytes.of(adapter.room.toArray());
         if (arguments.flag(StreamDescriptors.CREATE_IF_MISSING) && !adapter.exists()) {
-            call.accessFilter().requireAdditional(Permission.CONFIGURE, adapter.room);
+            // The access filter would require this permission of every renewed token too.
+            call.identity().permissions().require(PermissionDomain.STREAM, Permission.CONFIGURE, adapter.room);
             create(name);
         }
         return open(name, start, Data.NATURAL, "", presenceOptions, sink);

@@ -1,0 +1,16 @@
+package io.synap.server.core.security;
+
+/**
+ * The claims that identify a verified token. Immutable. Times are epoch milliseconds.
+ *
+ * @param issuer the issuer ID of an account, {@link #PROVIDER} or {@link #SECRET}
+ * @param issuedMillis 0 if the token does not state it
+ * @param expiresMillis without the tolerated clock skew
+ */
+public record TokenClaims(String issuer, String subject, long issuedMillis, long expiresMillis) {
+    /** The issuer of the identity provider's tokens. */
+    public static final String PROVIDER = "oidc/default";
+
+    /** The issuer of the tokens that another program has signed with the token secret. */
+    public static final String SECRET = "";
+}

@@ -1,0 +1,276 @@
+package io.synap.server.control.account;
+
+import static io.synap.server.testkit.ThreeVoterCluster.KEY;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tokens are renewed and revoked on open WebSockets. */
+@Timeout(120)
+class TokenRenewalTest {
+    private static final TestHttpClient HTTP = new TestHttpClient();
+    private static TestServer server;
+
+    private final List<JsonWebSocketClient> sockets = new ArrayList<>();
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        server = TestServer.restarting(
+                folder.resolve("data"), "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), KEY));
+    }
+
+    @AfterEach
+    void closeSockets() {
+        sockets.forEach(JsonWebSocketClient::close);
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+        HTTP.shutdownNow();
+    }
+
+    private JsonWebSocketClient connect(TestServer to, String path, String credential) {
+        sockets.add(new JsonWebSocketClient(HTTP, to.httpPort(), path, credential));
+        return sockets.getLast();
+    }
+
+    private JsonWebSocketClient connect(String credential) {
+        return connect(server, "/ws", credential);
+    }
+
+    private static String grants(String... resources) {
+        return "'permissions':"
+                + Stream.of(resources)
+                        .map(resource -> "{'resource':'" + resource + "','actions':['read','write']}")
+                        .toList();
+    }
+
+    private static String token(JsonWebSocketClient backend, String user, String... resources) throws Exception {
+        return succeeded(backend.ask(
+                        "auth.token", "{'username':'" + user + "','expires_in_seconds':900," + grants(resources) + "}"))
+                .path("token")
+                .asText();
+    }
+
+    private JsonWebSocketClient backendWith(String... resources) throws Exception {
+        return connect(succeeded(connect(KEY).ask("apikey.create", "{'name':'app'," + grants(resources) + "}"))
+                .at("/key/key")
+                .asText());
+    }
+
+    private static JsonNode renew(JsonWebSocketClient page, String token) throws Exception {
+        return page.ask("connection.auth", "{'token':'" + token + "'}");
+    }
+
+    @Test
+    void narrowerTokenEndsOnlyWhatItDoesNotAllow() throws Exception {
+        var _ = narrow(server, "{a}");
+    }
+
+    @Test
+    @Tag("nightly")
+    void renewalAndDisconnectReachFollowersAndOtherShardGroups(@TempDir Path folder) throws Exception {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
+            Eventually.until(() -> cluster.node(cluster.leader()).featureLevel().allows(FeatureLevel.MAX));
+            try (TestServer other = cluster.addGroupWith("far")) {
+                TestServer leader = cluster.member(cluster.leader());
+                TestServer follower = cluster.member(cluster.followers().getFirst());
+                Eventually.until(() -> other.accounts()
+                        .jwtCodec()
+                        .secret()
+                        .equals(leader.accounts().jwtCodec().secret()));
+                List<JsonWebSocketClient> pages = List.of(
+                        narrow(follower, "{near}1"),
+                        narrow(follower, "{far}2"),
+                        narrow(leader, "{far}3"),
+                        narrow(other, "{near}4"));
+
+                succeeded(connect(other, "/ws", KEY).ask("auth.disconnect", "{'username':'ann'}"));
+
+                for (JsonWebSocketClient page : pages) {
+                    assertNext(page, "closed", "4401");
+                }
+            }
+        }
+    }
+
+    private JsonWebSocketClient narrow(TestServer on, String prefix) throws Exception {
+        String kept = prefix + "kept";
+        String lost = prefix + "lost";
+        JsonWebSocketClient backend = connect(on, "/ws", KEY);
+        JsonWebSocketClient page = connect(on, "/ws", token(backend, "ann", "stream", "queue", "pubsub", "kv"));
+        subscribeAndWait(backend, page, kept);
+        subscribeAndWait(backend, page, lost);
+        // This request follows the waits to their node.
+        succeeded(page.ask("stream.publish", "{'room':'" + kept + "-other','data':0}"));
+
+        List<JsonNode> messages = new ArrayList<>();
+        messages.add(renew(page, token(backend, "ann", "stream:*kept*", "queue:*kept*", "pubsub:*kept*", "kv:*kept*")));
+        for (int i = 0; i < 7; i++) {
+            messages.add(page.next());
+        }
+
+        assertThat(messages)
+                .filteredOn(message -> message.path("code").asText().equals("NO_PERMISSION"))
+                .hasSize(7)
+                .allMatch(message -> message.path("error").asText().contains(lost));
+        assertThat(backend.ask("presence.list", "{'room':'" + kept + "'}").toString())
+                .contains("\"connections\":1");
+        for (String write : List.of(
+                "stream.publish {'room':'%s','data':'%<s'}",
+                "pubsub.publish {'topic':'%s','payload':'%<s'}",
+                "queue.publish {'queue':'%s','payload':'%<s'}",
+                "queue.publish {'queue':'%s-polled','payload':'%<s'}",
+                "kv.set {'key':'%s','value':'%<s'}",
+                "list.rpush {'key':'%s-list','values':['%<s']}")) {
+            String[] parts = write.split(" ", 2);
+            succeeded(backend.ask(parts[0], parts[1].formatted(lost)));
+            succeeded(backend.ask(parts[0], parts[1].formatted(kept)));
+            assertThat(page.next().toString()).contains(kept).doesNotContain(lost, "NO_PERMISSION");
+        }
+        assertThat(backend.ask("presence.list", "{'room':'" + lost + "'}").toString())
+                .doesNotContain("\"connections\":1");
+        return page;
+    }
+
+    private static void subscribeAndWait(JsonWebSocketClient backend, JsonWebSocketClient page, String name)
+            throws Exception {
+        succeeded(backend.ask("stream.create", "{'room':'" + name + "'}"));
+        succeeded(backend.ask("stream.create", "{'room':'" + name + "-other'}"));
+        succeeded(backend.ask("queue.create", "{'queue':'" + name + "'}"));
+        succeeded(backend.ask("queue.create", "{'queue':'" + name + "-polled'}"));
+        succeeded(page.ask("stream.subscribe", "{'room':'" + name + "'}"));
+        succeeded(page.ask("presence.join", "{'room':'" + name + "','member':'ann'}"));
+        succeeded(page.ask("pubsub.subscribe", "{'channels':['" + name + "']}"));
+        succeeded(page.ask("queue.subscribe", "{'queue':'" + name + "','consumer':'c'}"));
+        succeeded(page.ask("kv.watch", "{'keys':['" + name + "']}"));
+        page.send("queue.receive", "{'queue':'" + name + "-polled','consumer':'c','wait_ms':60000}");
+        page.send("list.blpop", "{'keys':['" + name + "-list'],'wait_ms':60000}");
+    }
+
+    @Test
+    void patternWatchFiltersByTheLatestToken() throws Exception {
+        JsonWebSocketClient backend = connect(KEY);
+        JsonWebSocketClient page = connect(token(backend, "bob", "kv:doc-1"));
+        succeeded(page.ask("kv.watch", "{'keys':['doc-*']}"));
+
+        succeeded(renew(page, token(backend, "bob", "kv:doc-2")));
+
+        succeeded(backend.ask("kv.set", "{'key':'doc-1','value':1}"));
+        succeeded(backend.ask("kv.set", "{'key':'doc-2','value':1}"));
+        assertNext(page, "doc-2");
+    }
+
+    @Test
+    void narrowerTokenClosesAPathSubscription() throws Exception {
+        JsonWebSocketClient backend = connect(KEY);
+        JsonWebSocketClient page = connect(server, "/ws/pubsub?channels=a", token(backend, "cy", "pubsub"));
+        assertNext(page, "connected");
+
+        succeeded(renew(page, token(backend, "cy", "pubsub:a")));
+        assertThat(renew(page, token(backend, "cy", "pubsub:b")).path("closed").asInt())
+                .isEqualTo(4403);
+    }
+
+    @Test
+    void tokenNamesNoRoomOrTwoHundred() throws Exception {
+        JsonWebSocketClient backend = connect(KEY);
+        String room = "{'room':'%050d'}".formatted(199);
+        succeeded(backend.ask("stream.create", room));
+        JsonWebSocketClient page = connect(token(backend, "dee"));
+        assertThat(page.ask("stream.subscribe", room).toString()).contains("NO_PERMISSION");
+        assertThat(page.ask("auth.token", "{'username':'dee','permissions':[]}").toString())
+                .contains("NO_PERMISSION");
+
+        String token = token(
+                backend,
+                "dee",
+                IntStream.range(0, 200).mapToObj("stream:%050d"::formatted).toArray(String[]::new));
+
+        assertThat(succeeded(renew(page, token)).path("expires_in").asInt()).isBetween(800, 900);
+        succeeded(page.ask("stream.subscribe", room));
+        succeeded(connect(token).ask("stream.subscribe", room));
+    }
+
+    @Test
+    void backendDisconnectsOnlyTheUsersOfItsOwnTokens() throws Exception {
+        JsonWebSocketClient backend = backendWith("pubsub", "sessions:own");
+        JsonWebSocketClient stranger = backendWith("*");
+        String revoked = token(backend, "eve", "pubsub");
+        JsonWebSocketClient page = connect(revoked);
+        JsonWebSocketClient renewed = connect(token(stranger, "eve", "pubsub"));
+        succeeded(renewed.ask("pubsub.subscribe", "{'channels':['a']}"));
+        succeeded(renew(renewed, token(stranger, "eve", "pubsub:a")));
+        assertThat(stranger.ask("auth.disconnect", "{'username':'eve'}").toString())
+                .contains("NO_PERMISSION");
+        assertThat(backend.ask("auth.disconnect", "{'username':'eve','issuer':'oidc'}")
+                        .toString())
+                .contains("NO_PERMISSION");
+
+        succeeded(backend.ask("auth.disconnect", "{'username':'eve'}"));
+
+        JsonWebSocketClient returned = connect(token(backend, "eve", "pubsub"));
+        assertNext(page, "closed", "4401");
+        assertThat(renew(returned, revoked).toString()).contains("WRONG_CREDENTIALS");
+        succeeded(returned.ask("pubsub.publish", "{'topic':'a','payload':'still here'}"));
+        assertNext(renewed, "still here");
+    }
+
+    @Test
+    void disconnectSparesTheSessionOfAnAccount() throws Exception {
+        String login = "'username':'fay','password':'correct horse'";
+        JsonWebSocketClient admin = connect(KEY);
+        succeeded(admin.ask("user.create", "{" + login + "," + grants("sessions") + "}"));
+        JsonWebSocketClient fay = connect(succeeded(admin.ask("auth.login", "{" + login + "}"))
+                .path("token")
+                .asText());
+
+        succeeded(fay.ask("auth.disconnect", "{'username':'fay'}"));
+
+        succeeded(fay.ask("auth.me", "{}"));
+    }
+
+    @Test
+    void expiredRevocationsAreDeletedAndOtherClientsKeepTheirCompiledPermissions() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            var bystander = lab.accounts.bearer(lab.tokenFor("gus", 600), "");
+            var compiled = bystander.permissions();
+
+            for (String user : List.of("first", "second")) {
+                lab.accounts
+                        .writer()
+                        .revokeTokens(AccountFixture.TEST, "", user, 10)
+                        .toCompletableFuture()
+                        .join();
+                lab.clock.advance(Duration.ofMinutes(1));
+            }
+
+            assertThat(lab.accounts.directory().revocations())
+                    .containsOnlyKeys(TokenRevocation.recordName("", "second"));
+            assertThat(bystander.permissions()).isSameAs(compiled);
+        }
+    }
+}
