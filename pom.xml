@@ -766,6 +766,18 @@
         <module>bench/micro</module>
       </modules>
     </profile>
+    <!-- mvn -Pintegrations install: the libraries that connect Synap to Java applications and their tests. -->
+    <profile>
+      <id>integrations</id>
+      <activation>
+        <property>
+          <name>env.CI_PROFILE</name>
+        </property>
+      </activation>
+      <modules>
+        <module>integrations/bom</module>
+      </modules>
+    </profile>
     <!-- .ci/nightly containers: what needs a Docker engine. -->
     <profile>
       <id>containers</id>

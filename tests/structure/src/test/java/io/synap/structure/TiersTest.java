@@ -95,12 +95,15 @@ final class TiersTest {
         return advice;
     }
 
-    /** An optional module runs if the nightly script activates its profile. */
+    /** An optional module runs if CI or the nightly script activates its profile. */
     private static boolean isRun(String module, boolean isNightly) throws IOException {
         String pom = read("pom.xml");
         Matcher profile = Pattern.compile("<id>(\\w+)</id>\\s*<modules>\\s*<module>" + module + "<")
                 .matcher(pom);
+        Matcher ciProfile = Pattern.compile("(?s)env.CI_PROFILE((?!</profile>).)*?<module>" + module + "<")
+                .matcher(pom);
         return pom.substring(0, pom.indexOf("</modules>")).contains("<module>" + module + "</module>")
+                || (!isNightly && ciProfile.find())
                 || (isNightly && profile.find() && read(".ci/nightly").contains("-P" + profile.group(1)));
     }
 
