@@ -10,7 +10,6 @@ from pathlib import Path
 from scenario import Failure
 from servers import CHECKOUT
 
-_PNPM = "pnpm@10.18.0"
 _NPM_OPTIONS = ("--prefer-offline", "--no-audit", "--no-fund")
 _TRANSPILE = """
 const [typescript, source] = process.argv.slice(1);
@@ -20,7 +19,7 @@ console.log(require(typescript).transpileModule(text, { compilerOptions }).outpu
 """
 
 
-def _run(*command: str | Path, folder: Path, **environment: str) -> str:
+def call(*command: str | Path, folder: Path, **environment: str) -> str:
     ended = subprocess.run(
         command, cwd=folder, env={**os.environ, **environment}, capture_output=True, text=True, timeout=600, check=False
     )
@@ -38,7 +37,7 @@ def _copy_sources(project: Path, folder: Path) -> Path:
 def java(folder: Path, origin: str) -> list[str]:
     """Maven installs nothing from Git, so that origin uses the jars too."""
     launcher = 'SYNAP_JAVA_OPTS=-XshowSettings:properties "$0" version 2>&1'
-    home = re.findall(r"java\.home = (.*)", _run("sh", "-c", launcher, CHECKOUT / "synap", folder=folder))[0]
+    home = re.findall(r"java\.home = (.*)", call("sh", "-c", launcher, CHECKOUT / "synap", folder=folder))[0]
     libraries = CHECKOUT / "server/target/lib"
     jars = [*libraries.glob("jackson-[acd]*.jar"), *libraries.glob("jspecify-*.jar")]
     if origin == "build":
@@ -49,27 +48,24 @@ def java(folder: Path, origin: str) -> list[str]:
     class_path = os.pathsep.join(map(str, [folder, *path]))
     sources = (CHECKOUT / "client-java/src/test/java/io/synap/conformance").glob("*.java")
     quick = "-XX:TieredStopAtLevel=1"
-    _run(f"{home}/bin/javac", f"-J{quick}", "-proc:none", "-cp", class_path, "-d", folder, *sources, folder=folder)
+    call(f"{home}/bin/javac", f"-J{quick}", "-proc:none", "-cp", class_path, "-d", folder, *sources, folder=folder)
     return [f"{home}/bin/java", quick, "-XX:+UseSerialGC", "-cp", class_path, "io.synap.conformance.ConformanceAdapter"]
 
 
 def typescript(folder: Path, origin: str) -> list[str]:
+    """npm cannot install a subfolder of a Git repository, so that origin uses the tarball too."""
     project = CHECKOUT / "clients/typescript"
     (folder / "package.json").write_text('{"type": "module"}')
     if origin == "build":
         (folder / "node_modules").mkdir()
         (folder / "node_modules/synap-client").symlink_to(project)
-    elif origin == "packages":
-        _run("npm", "pack", *_NPM_OPTIONS, "--pack-destination", folder, folder=_copy_sources(project, folder))
-        shutil.rmtree(folder / "sources")
-        _run("npm", "install", *_NPM_OPTIONS, *folder.glob("*.tgz"), folder=folder)
     else:
-        # npm cannot install a subfolder of a repository.
-        address = f"git+{CHECKOUT.as_uri()}#path:clients/typescript"
-        _run("npx", "--yes", _PNPM, "add", "--allow-build=synap-client", address, folder=folder)
+        call("npm", "pack", *_NPM_OPTIONS, "--pack-destination", folder, folder=_copy_sources(project, folder))
+        shutil.rmtree(folder / "sources")
+        call("npm", "install", *_NPM_OPTIONS, *folder.glob("*.tgz"), folder=folder)
     compiler, source = project / "node_modules/typescript", project / "test/conformance-adapter.ts"
-    (folder / "adapter.js").write_text(_run("node", "-e", _TRANSPILE, compiler, source, folder=folder), "utf-8")
-    has_websocket = _run("node", "-p", "typeof WebSocket", folder=folder).strip() == "function"
+    (folder / "adapter.js").write_text(call("node", "-e", _TRANSPILE, compiler, source, folder=folder), "utf-8")
+    has_websocket = call("node", "-p", "typeof WebSocket", folder=folder).strip() == "function"
     return ["node", *([] if has_websocket else ["--experimental-websocket"]), str(folder / "adapter.js")]
 
 
@@ -80,11 +76,11 @@ def python(folder: Path, origin: str) -> list[str]:
     if origin == "build":
         (folder / "synap").symlink_to(project / "synap")
     elif origin == "packages":
-        _run(*pip, "wheel", *offline, _copy_sources(project, folder), folder=folder)
+        call(*pip, "wheel", *offline, _copy_sources(project, folder), folder=folder)
         shutil.rmtree(folder / "sources")
-        _run(*pip, "install", *offline, "--target", folder, *folder.glob("*.whl"), folder=folder)
+        call(*pip, "install", *offline, "--target", folder, *folder.glob("*.whl"), folder=folder)
     else:
         address = f"git+{CHECKOUT.as_uri()}#subdirectory=clients/python"
-        _run(*pip, "install", *offline, "--target", folder, address, folder=folder)
+        call(*pip, "install", *offline, "--target", folder, address, folder=folder)
     # Without site-packages, the client can import only the standard library.
     return [sys.executable, "-B", "-S", "-E", str(shutil.copy(project / "tests/conformance_adapter.py", folder))]
