@@ -19,6 +19,7 @@
   <modules>
     <module>tests/output</module>
     <module>protocol</module>
+    <module>common</module>
     <module>engine</module>
     <module>replication</module>
     <module>client-java</module>
@@ -153,6 +154,11 @@
       <dependency>
         <groupId>io.synap</groupId>
         <artifactId>synap-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
+        <artifactId>synap-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -18,6 +18,10 @@
       <artifactId>synap-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>

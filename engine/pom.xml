@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>
-      <artifactId>synap-protocol</artifactId>
+      <artifactId>synap-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.synap</groupId>

@@ -10,14 +10,12 @@
   </parent>
   <artifactId>synap-protocol</artifactId>
   <name>Synap protocol</name>
-  <description>Error codes, operations and text formats that the server and its clients share.</description>
+  <description>Error codes and wire classes that the server and its clients share.</description>
 
-  <dependencies>
-    <dependency>
-      <groupId>io.synap</groupId>
-      <artifactId>synap-test-output</artifactId>
-    </dependency>
-  </dependencies>
+  <properties>
+    <!-- It is a part of the client. -->
+    <maven.compiler.release>17</maven.compiler.release>
+  </properties>
 
   <build>
     <resources>

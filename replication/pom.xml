@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>
-      <artifactId>synap-protocol</artifactId>
+      <artifactId>synap-common</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>

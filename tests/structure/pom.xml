@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>io.synap</groupId>
+      <artifactId>synap-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
       <artifactId>synap-engine</artifactId>
     </dependency>
     <dependency>

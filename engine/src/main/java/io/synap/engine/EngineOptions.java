@@ -1,8 +1,8 @@
 package io.synap.engine;
 
 import io.synap.engine.kv.LruLfuMode;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationFlags;
 
 /**
  * The options of a {@link StorageEngine}.

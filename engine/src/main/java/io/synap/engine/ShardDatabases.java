@@ -8,7 +8,7 @@ import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.kv.StagedCollection;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.PagePool;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 import java.util.function.ToLongFunction;

@@ -6,10 +6,10 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.ValuePatch;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationFlags;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Loads a snapshot (an image) into an empty shard. An image is a sequence of items in native memory, each an 8-byte key

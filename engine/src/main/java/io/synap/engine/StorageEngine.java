@@ -5,7 +5,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.StateMachine;

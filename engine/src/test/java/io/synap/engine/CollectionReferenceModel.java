@@ -1,15 +1,15 @@
 package io.synap.engine;
 
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_ABSENT;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_GREATER;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_LESS;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_PRESENT;
-import static io.synap.protocol.operation.CollectionOperationWriter.KEEP_DEADLINES;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_ABSENT;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_GREATER;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_LESS;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_PRESENT;
+import static io.synap.protocol.oplog.CollectionOperationWriter.KEEP_DEADLINES;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.CollectionOperation;
-import io.synap.protocol.operation.CollectionVerb;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.CollectionOperation;
+import io.synap.protocol.oplog.CollectionVerb;
+import io.synap.protocol.oplog.ValueType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;

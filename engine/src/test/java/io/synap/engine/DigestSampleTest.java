@@ -3,11 +3,11 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.kv.LruLfuMode;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.List;
 import java.util.Map;

@@ -2,12 +2,12 @@ package io.synap.engine;
 
 import static io.synap.engine.CollectionReferenceModel.bytes;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.CollectionOperation;
-import io.synap.protocol.operation.CollectionOperation.Item;
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.CollectionVerb;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.CollectionOperation;
+import io.synap.protocol.oplog.CollectionOperation.Item;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.CollectionVerb;
+import io.synap.protocol.oplog.ValueType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -1,12 +1,12 @@
 package io.synap.engine;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.KvOperation.Condition;
-import io.synap.protocol.operation.KvOperation.ExpireRule;
-import io.synap.protocol.operation.KvOperation.Expiry;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.KvOperation.Condition;
+import io.synap.protocol.oplog.KvOperation.ExpireRule;
+import io.synap.protocol.oplog.KvOperation.Expiry;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.ShardControlOperation;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 

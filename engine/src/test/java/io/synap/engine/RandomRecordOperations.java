@@ -1,7 +1,7 @@
 package io.synap.engine;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.SystemRecordOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.SystemRecordOperation;
 import java.util.SplittableRandom;
 
 /** Random changes of a few records of one shard. Some expect a version that the record does not have. */

@@ -1,12 +1,12 @@
 package io.synap.engine;
 
-import io.synap.protocol.operation.IdempotencyLimits;
-import io.synap.protocol.operation.IdempotencySessionId;
-import io.synap.protocol.operation.IdempotentOperation;
-import io.synap.protocol.operation.IdempotentRequestId;
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.IdempotencyLimits;
+import io.synap.protocol.oplog.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotentOperation;
+import io.synap.protocol.oplog.IdempotentRequestId;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.ShardControlOperation;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;

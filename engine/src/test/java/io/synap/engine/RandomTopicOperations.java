@@ -1,12 +1,12 @@
 package io.synap.engine;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.ShardControlOperation;
-import io.synap.protocol.operation.TopicOperation;
-import io.synap.protocol.operation.TopicOperation.PartitionOffset;
-import io.synap.protocol.operation.TopicOperation.Source;
-import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.oplog.TopicOperation;
+import io.synap.protocol.oplog.TopicOperation.PartitionOffset;
+import io.synap.protocol.oplog.TopicOperation.Source;
+import io.synap.protocol.oplog.TopicOperation.Strategy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

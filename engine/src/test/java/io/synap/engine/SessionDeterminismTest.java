@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.LruLfuMode;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.IdempotentOperation;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.IdempotentOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.testoutput.TestEffort;
 import java.io.ByteArrayOutputStream;

@@ -1,9 +1,9 @@
 package io.synap.engine;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.IdempotencyLimits;
-import io.synap.protocol.operation.IdempotencySessionId;
-import io.synap.protocol.operation.IdempotentRequestId;
+import io.synap.protocol.oplog.IdempotencyLimits;
+import io.synap.protocol.oplog.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotentRequestId;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

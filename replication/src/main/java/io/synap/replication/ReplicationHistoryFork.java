@@ -1,9 +1,9 @@
 package io.synap.replication;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.log.OperationLog;

@@ -1,6 +1,6 @@
 package io.synap.replication;
 
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileStore;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;

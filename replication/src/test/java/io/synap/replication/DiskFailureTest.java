@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;

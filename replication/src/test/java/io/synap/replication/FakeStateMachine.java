@@ -2,12 +2,12 @@ package io.synap.replication;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.StateMachine;
@@ -126,7 +126,7 @@ public final class FakeStateMachine implements StateMachine {
             long version = RawMemory.getLong(at);
             KvOperation.Set set = (KvOperation.Set) OperationCodec.decode(at + 8);
             it.values.put(set.key().toString(), new Value(set.value(), version));
-            at += 8 + io.synap.protocol.operation.EncodedOperation.length(at + 8);
+            at += 8 + io.synap.protocol.oplog.EncodedOperation.length(at + 8);
         }
     }
 

@@ -3,8 +3,8 @@ package io.synap.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.ShardSequenceVector;

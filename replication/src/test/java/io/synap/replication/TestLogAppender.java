@@ -1,7 +1,7 @@
 package io.synap.replication;
 
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.log.OperationLog;
 import java.io.Closeable;

@@ -1,9 +1,9 @@
 package io.synap.replication;
 
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.FsyncPolicy;

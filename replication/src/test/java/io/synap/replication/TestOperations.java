@@ -1,7 +1,7 @@
 package io.synap.replication;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.KvOperation;
 
 /** Creates operations. */
 public final class TestOperations {

@@ -4,10 +4,10 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.IdempotencyHeader;
-import io.synap.protocol.operation.IdempotencySessionId;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.IdempotencyHeader;
+import io.synap.protocol.oplog.IdempotencySessionId;
+import io.synap.protocol.oplog.OperationType;
 import java.lang.foreign.Arena;
 
 /**

@@ -36,6 +36,7 @@ final class BaselineBuildProvider {
                     Stream.of("pom.xml", ".mvn", "synap"),
                     Stream.of(
                                     "protocol",
+                                    "common",
                                     "engine",
                                     "replication",
                                     "client-java",

@@ -1,6 +1,6 @@
 package io.synap.cli.redis;
 
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 
 /**
  * A key of the import source. Immutable.

@@ -1,6 +1,6 @@
 package io.synap.engine.assignment;
 
-import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.protocol.oplog.TopicOperation.Strategy;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.stream.IntStream;

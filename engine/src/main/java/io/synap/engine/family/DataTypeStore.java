@@ -2,7 +2,7 @@ package io.synap.engine.family;
 
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.PagePool;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.state.ShardDigestRange;
 
 /**
@@ -64,7 +64,7 @@ public interface DataTypeStore {
     }
 
     /**
-     * Advances all user-visible counters to a new epoch; see {@link io.synap.protocol.operation.EpochSequenceNumbers}.
+     * Advances all user-visible counters to a new epoch; see {@link io.synap.protocol.oplog.EpochSequenceNumbers}.
      */
     default void skipPossiblyLostIds() {}
 

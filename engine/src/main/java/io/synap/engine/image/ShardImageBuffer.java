@@ -3,7 +3,7 @@ package io.synap.engine.image;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.ScratchMemoryRegion;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.util.Arrays;

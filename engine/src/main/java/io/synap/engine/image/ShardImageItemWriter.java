@@ -3,7 +3,7 @@ package io.synap.engine.image;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Writes an item of an image field by field, in the format that {@link io.synap.protocol.operation.OperationBodyReader} reads.
+ * Writes an item of an image field by field, in the format that {@link io.synap.protocol.oplog.OperationBodyReader} reads.
  * {@link CopyOnWriteUnit#imageBytes} has reserved space for it. Confined to its owner.
  */
 public final class ShardImageItemWriter {

@@ -2,7 +2,7 @@ package io.synap.engine.kv;
 
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -3,10 +3,10 @@ package io.synap.engine.kv;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationFlags;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.OperationType;
 import java.util.ArrayDeque;
 import java.util.Queue;
 

@@ -1,7 +1,7 @@
 package io.synap.engine.kv;
 
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.synap.engine.kv;
 
 import io.synap.protocol.memory.NativeBuffer;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 
 /**
  * Holds a collection while an operation changes it, and then stores it in its entry. It offers the mutations of

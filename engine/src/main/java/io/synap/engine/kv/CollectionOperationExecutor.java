@@ -1,20 +1,20 @@
 package io.synap.engine.kv;
 
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_ABSENT;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_GREATER;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_LESS;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_PRESENT;
-import static io.synap.protocol.operation.CollectionOperationWriter.KEEP_DEADLINES;
-import static io.synap.protocol.operation.CollectionOperationWriter.REPLACE;
-import static io.synap.protocol.operation.CollectionOperationWriter.WITH_DEADLINES;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_ABSENT;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_GREATER;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_LESS;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_PRESENT;
+import static io.synap.protocol.oplog.CollectionOperationWriter.KEEP_DEADLINES;
+import static io.synap.protocol.oplog.CollectionOperationWriter.REPLACE;
+import static io.synap.protocol.oplog.CollectionOperationWriter.WITH_DEADLINES;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.CollectionVerb;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.CollectionVerb;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.ValueType;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

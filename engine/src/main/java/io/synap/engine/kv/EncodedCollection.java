@@ -1,6 +1,6 @@
 package io.synap.engine.kv;
 
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 
 /**
  * A collection in one of its two encodings, with a cursor. Confined to its owner, which reuses it. It does not hide

@@ -1,21 +1,21 @@
 package io.synap.engine.kv;
 
-import static io.synap.protocol.operation.OperationFlags.HAS_DEADLINE;
-import static io.synap.protocol.operation.OperationFlags.IF_ABSENT;
-import static io.synap.protocol.operation.OperationFlags.IF_EARLIER;
-import static io.synap.protocol.operation.OperationFlags.IF_LATER;
-import static io.synap.protocol.operation.OperationFlags.IF_PRESENT;
-import static io.synap.protocol.operation.OperationFlags.IF_VERSION;
-import static io.synap.protocol.operation.OperationFlags.KEEP_DEADLINE;
-import static io.synap.protocol.operation.OperationFlags.RETURN_OLD;
+import static io.synap.protocol.oplog.OperationFlags.HAS_DEADLINE;
+import static io.synap.protocol.oplog.OperationFlags.IF_ABSENT;
+import static io.synap.protocol.oplog.OperationFlags.IF_EARLIER;
+import static io.synap.protocol.oplog.OperationFlags.IF_LATER;
+import static io.synap.protocol.oplog.OperationFlags.IF_PRESENT;
+import static io.synap.protocol.oplog.OperationFlags.IF_VERSION;
+import static io.synap.protocol.oplog.OperationFlags.KEEP_DEADLINE;
+import static io.synap.protocol.oplog.OperationFlags.RETURN_OLD;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.resp.RespText;
 import java.lang.foreign.Arena;
 import java.math.BigDecimal;

@@ -4,7 +4,7 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
 
 /**

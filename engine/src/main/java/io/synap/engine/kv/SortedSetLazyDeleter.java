@@ -2,7 +2,7 @@ package io.synap.engine.kv;
 
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import java.util.ArrayDeque;
 import java.util.Deque;
 

@@ -1,8 +1,8 @@
 package io.synap.engine.kv;
 
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.ValueType;
 
 /**
  * The trees of a large collection, built in steps before the operation that stores it. Confined to its shard's lock,

@@ -4,8 +4,8 @@ import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.QueueOperationCodec;
 
 /**
  * A redrive, which republishes matching dead letters at a limited rate. Confined to its shard's lock. It is

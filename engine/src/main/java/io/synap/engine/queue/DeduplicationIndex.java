@@ -6,7 +6,7 @@ import io.synap.engine.index.PagedIndex;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.state.ShardDigestRange;
 
 /**

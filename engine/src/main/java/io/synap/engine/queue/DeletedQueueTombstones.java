@@ -4,8 +4,8 @@ import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 import java.util.Arrays;
 import java.util.TreeMap;
 

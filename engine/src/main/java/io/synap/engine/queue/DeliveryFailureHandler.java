@@ -3,8 +3,8 @@ package io.synap.engine.queue;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.DeliveryFailureKind;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.QueueOperationCodec;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueSetting;
 
 /**
  * Requeues or dead-letters messages whose delivery was not acknowledged, and redrives dead letters. Stateless.

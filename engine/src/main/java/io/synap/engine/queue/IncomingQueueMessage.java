@@ -2,9 +2,9 @@ package io.synap.engine.queue;
 
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueOperationCodec;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueSetting;
 
 /** A message in a PUBLISH operation. Confined to its shard's lock; reused. */
 final class IncomingQueueMessage {

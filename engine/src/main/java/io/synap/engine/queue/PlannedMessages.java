@@ -2,9 +2,9 @@ package io.synap.engine.queue;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.QueueOperationCodec;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -4,9 +4,9 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
-import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.operation.QueueOperation.PurgeScope;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.QueueSetting;
 
 /**
  * A work queue with its settings, counters and messages. Confined to its shard's lock.

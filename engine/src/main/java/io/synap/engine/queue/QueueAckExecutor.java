@@ -3,8 +3,8 @@ package io.synap.engine.queue;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.QueueOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,8 +2,8 @@ package io.synap.engine.queue;
 
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Writes and reads a queue's metadata as a shard image item. Stateless.

@@ -3,9 +3,9 @@ package io.synap.engine.queue;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.PagedIndex;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Writes and reads queue messages as items of a shard image (a snapshot). An item is the message's block, with a large

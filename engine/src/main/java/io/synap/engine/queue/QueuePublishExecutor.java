@@ -4,10 +4,10 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationFlags;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.QueueSetting;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -3,8 +3,8 @@ package io.synap.engine.queue;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.QueueSetting;
 import org.jspecify.annotations.Nullable;
 
 /** Executes RECEIVE, which delivers queue messages to a consumer. Confined to its shard's lock. */

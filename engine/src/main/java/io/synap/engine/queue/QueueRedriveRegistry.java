@@ -2,8 +2,8 @@ package io.synap.engine.queue;
 
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.QueueOperationCodec;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

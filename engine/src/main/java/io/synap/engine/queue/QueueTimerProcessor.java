@@ -1,6 +1,6 @@
 package io.synap.engine.queue;
 
-import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueOperationCodec;
 
 /** Processes the due timers of a queue. Stateless. */
 final class QueueTimerProcessor {

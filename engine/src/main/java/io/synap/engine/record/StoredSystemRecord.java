@@ -4,9 +4,9 @@ import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 import java.util.Arrays;
 
 /** A system record, stored on the heap. Confined to its shard's lock. */

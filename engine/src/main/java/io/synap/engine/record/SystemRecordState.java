@@ -1,6 +1,6 @@
 package io.synap.engine.record;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 
 /**
  * An immutable copy of a system record.

@@ -2,7 +2,7 @@ package io.synap.engine.retry;
 
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.oplog.OperationBodyReader;
 
 /**
  * The state of a job that redrives dead letters at a limited rate. Confined to its shard's lock.

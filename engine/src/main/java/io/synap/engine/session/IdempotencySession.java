@@ -5,10 +5,10 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.IdempotencyLimits;
-import io.synap.protocol.operation.IdempotencySessionId;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.IdempotencyLimits;
+import io.synap.protocol.oplog.IdempotencySessionId;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 import org.jspecify.annotations.Nullable;
 
 /**

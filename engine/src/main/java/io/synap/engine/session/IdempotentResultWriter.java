@@ -5,7 +5,7 @@ import io.synap.engine.memory.Varint;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.oplog.IdempotencyLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -5,10 +5,10 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.IdempotencyHeader;
-import io.synap.protocol.operation.OperationFlags;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.IdempotencyHeader;
+import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.OperationType;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 

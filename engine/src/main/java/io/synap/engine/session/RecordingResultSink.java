@@ -6,9 +6,9 @@ import io.synap.engine.memory.Varint;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.IdempotencyLimits;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.IdempotencyLimits;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Records the data that an operation returns, and forwards it to the operation's sink. Confined to its shard's lock.

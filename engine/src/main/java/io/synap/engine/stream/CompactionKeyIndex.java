@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 
 /**
  * Finds the event with a key in a compacted room. Confined to its shard's lock. It can be rebuilt from the events, so

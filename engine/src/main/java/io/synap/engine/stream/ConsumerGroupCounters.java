@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.oplog.OperationBodyReader;
 
 /** The counters of a group since it was created. Confined to its shard's lock. */
 public final class ConsumerGroupCounters {

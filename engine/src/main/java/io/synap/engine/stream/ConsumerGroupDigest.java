@@ -3,7 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
-import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.oplog.SharedGroupOperation;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 

@@ -6,10 +6,10 @@ import io.synap.engine.index.PagedIndex;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperationCodec;
 
 /**
  * Writes and reads shared consumer groups as shard image items. Stateless.

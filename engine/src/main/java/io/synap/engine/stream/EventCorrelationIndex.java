@@ -6,7 +6,7 @@ import io.synap.engine.memory.SlabAllocator;
 import io.synap.engine.tiering.HistoryFileRangeCollector;
 import io.synap.engine.tiering.SealedCauseIndex;
 import io.synap.engine.tiering.SealedHistoryFile;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.protocol.tiering.HistoryFileCacheMissException;
 import java.util.Map;
 

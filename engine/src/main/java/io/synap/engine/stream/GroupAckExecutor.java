@@ -7,9 +7,9 @@ import io.synap.engine.retry.DeliveryFailureKind;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.SharedGroupOperation.Retry;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.SharedGroupOperation.Retry;
+import io.synap.protocol.oplog.SharedGroupOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,10 +3,10 @@ package io.synap.engine.stream;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
-import io.synap.protocol.operation.SharedGroupOperation.Start;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Start;
+import io.synap.protocol.oplog.SharedGroupOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,8 +4,8 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,10 +4,10 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
-import io.synap.protocol.operation.SharedGroupOperation.Selection;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.SharedGroupOperation.RedriveAction;
+import io.synap.protocol.oplog.SharedGroupOperation.Selection;
+import io.synap.protocol.oplog.SharedGroupOperationCodec;
 
 /**
  * Redrives or purges the dead letters of a shared group. The methods that execute an operation return whether the state

@@ -2,8 +2,8 @@ package io.synap.engine.stream;
 
 import io.synap.engine.tiering.HistoryFileRangeCollector;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Prepares a consumer group operation that may deliver <em>sealed</em> events, whose fields are in history files on

@@ -1,8 +1,8 @@
 package io.synap.engine.stream;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Limits a group's entries, which are its pending events and dead letters, during one period of memory pressure.

@@ -1,6 +1,6 @@
 package io.synap.engine.stream;
 
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 
 /**
  * Calculates a group's entries-read counter as Redis 7 does. The value is known only while no event in the range was

@@ -5,7 +5,7 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.oplog.OperationBodyReader;
 
 /**
  * Executes XREADGROUP: delivers the events of a room (a stream) to a group's consumers. Events and pending entries are

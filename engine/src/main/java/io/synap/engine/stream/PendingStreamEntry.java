@@ -3,7 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,7 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.state.ShardDigestRange;
 import java.lang.foreign.Arena;
 

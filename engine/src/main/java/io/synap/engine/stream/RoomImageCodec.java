@@ -2,8 +2,8 @@ package io.synap.engine.stream;
 
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Writes and reads a room's metadata as a shard image item. Stateless. The fields are i64 unless noted:

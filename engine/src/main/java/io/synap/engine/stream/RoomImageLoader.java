@@ -2,9 +2,9 @@ package io.synap.engine.stream;
 
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,13 +6,13 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.StreamEventFieldFormat;
-import io.synap.protocol.operation.StreamOperation.EventId;
-import io.synap.protocol.operation.StreamOperation.Mode;
-import io.synap.protocol.operation.StreamOperationCodec;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.Mode;
+import io.synap.protocol.oplog.StreamOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,8 +4,8 @@ import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.engine.tiering.SealedHistoryFile;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.StreamOperation.Trim;
 
 /**
  * Trims the oldest events of rooms (streams), on request or by the rooms' retention settings. Confined to its shard's

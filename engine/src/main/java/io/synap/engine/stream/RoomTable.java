@@ -3,7 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.ImageVersionedValue;
 import io.synap.engine.index.NameTable;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;

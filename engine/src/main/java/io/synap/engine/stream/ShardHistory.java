@@ -1,11 +1,11 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.tiering.SealedHistoryFile;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.StreamOperation.Reseal;
-import io.synap.protocol.operation.StreamOperation.Seal;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.StreamOperation.Reseal;
+import io.synap.protocol.oplog.StreamOperation.Seal;
 import io.synap.protocol.tiering.HistoryFileCacheMissException;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;

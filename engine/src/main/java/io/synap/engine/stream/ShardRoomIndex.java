@@ -2,8 +2,8 @@ package io.synap.engine.stream;
 
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.HandleTable;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.EncodedOperation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.tiering.HistoryFileOutlineReader;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 
 /**
  * An event in its chunk's block. Stateless flyweight over the event's address, which is valid under the shard's lock
@@ -93,7 +93,7 @@ public final class StoredStreamEvent {
                 : idMillis(event);
     }
 
-    /** The size of all its fields in the format of {@link io.synap.protocol.operation.StreamEventFieldFormat}. */
+    /** The size of all its fields in the format of {@link io.synap.protocol.oplog.StreamEventFieldFormat}. */
     public static int fieldsLength(long event) {
         if (!hasAnyFlag(event, LARGE | SEALED)) {
             return length(event) - headerLength(flags(event));

@@ -7,7 +7,7 @@ import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationType;
 import org.jspecify.annotations.Nullable;
 
 /**

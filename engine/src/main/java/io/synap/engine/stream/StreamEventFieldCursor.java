@@ -4,7 +4,7 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 import org.jspecify.annotations.Nullable;
 
 /**

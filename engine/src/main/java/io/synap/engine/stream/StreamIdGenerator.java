@@ -1,8 +1,8 @@
 package io.synap.engine.stream;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -7,7 +7,7 @@ import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.tiering.HistoryFileOwner;
 import io.synap.engine.tiering.SealedHistoryFile;
-import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.tiering.HistoryFileCacheMissException;
 import org.jspecify.annotations.Nullable;
 

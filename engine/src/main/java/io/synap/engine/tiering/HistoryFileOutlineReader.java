@@ -3,7 +3,7 @@ package io.synap.engine.tiering;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.Varint;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 
 /**
  * Decodes the event outlines of one chunk of a {@link SealedHistoryFile}, including removed events. Confined to its

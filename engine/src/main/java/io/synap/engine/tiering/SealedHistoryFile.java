@@ -5,9 +5,9 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.StreamOperationCodec;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.StreamOperationCodec;
 import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.tiering.HistoryFileId;
 

@@ -1,8 +1,8 @@
 package io.synap.engine.topic;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.TopicOperation.Source;
-import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.TopicOperation.Source;
+import io.synap.protocol.oplog.TopicOperation.Strategy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.synap.engine.topic;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 
 /**
  * The state of a topic at one moment.

@@ -4,7 +4,7 @@ import static io.synap.engine.assignment.PartitionAssignor.NO_OWNER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
-import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.protocol.oplog.TopicOperation.Strategy;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

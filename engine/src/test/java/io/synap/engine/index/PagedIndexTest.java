@@ -7,7 +7,7 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationType;
 import io.synap.testoutput.TestEffort;
 import java.util.HashMap;
 import java.util.List;

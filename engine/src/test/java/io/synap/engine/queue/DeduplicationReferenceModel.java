@@ -1,6 +1,6 @@
 package io.synap.engine.queue;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

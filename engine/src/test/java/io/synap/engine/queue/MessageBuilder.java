@@ -1,8 +1,8 @@
 package io.synap.engine.queue;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.Header;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.Header;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

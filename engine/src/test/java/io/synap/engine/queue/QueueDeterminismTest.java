@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.RandomTestSeed;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.state.ShardImage;
 import io.synap.testoutput.TestEffort;
 import java.io.IOException;

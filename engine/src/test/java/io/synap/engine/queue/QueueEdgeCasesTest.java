@@ -2,8 +2,8 @@ package io.synap.engine.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.QueueSetting;
+import io.synap.protocol.oplog.ShardControlOperation;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.testoutput.TestEffort;
 import java.util.ArrayList;
 import java.util.HashMap;

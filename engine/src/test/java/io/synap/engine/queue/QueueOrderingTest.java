@@ -3,10 +3,10 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperationCodec;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.Receipt;
+import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueSetting;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;

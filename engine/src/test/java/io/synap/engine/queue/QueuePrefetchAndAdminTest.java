@@ -3,11 +3,11 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.PurgeScope;
-import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.QueueOperation.Receipt;
+import io.synap.protocol.oplog.QueueSetting;
+import io.synap.protocol.oplog.ShardControlOperation;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

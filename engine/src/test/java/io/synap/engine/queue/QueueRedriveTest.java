@@ -3,11 +3,11 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperationCodec;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueSetting;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;

@@ -1,15 +1,15 @@
 package io.synap.engine.queue;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.QueueOperation.ConfigureMode;
-import io.synap.protocol.operation.QueueOperation.Message;
-import io.synap.protocol.operation.QueueOperation.PurgeScope;
-import io.synap.protocol.operation.QueueOperation.Receipt;
-import io.synap.protocol.operation.QueueOperationCodec;
-import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
+import io.synap.protocol.oplog.QueueOperation.Message;
+import io.synap.protocol.oplog.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.QueueOperation.Receipt;
+import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueSetting;
+import io.synap.protocol.oplog.ShardControlOperation;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.synap.engine.queue;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 

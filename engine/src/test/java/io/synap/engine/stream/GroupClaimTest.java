@@ -3,10 +3,10 @@ package io.synap.engine.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
-import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.SharedGroupOperation;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Target;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.LongStream;

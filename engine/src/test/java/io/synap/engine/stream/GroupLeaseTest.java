@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.ShardControlOperation;
-import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
-import io.synap.protocol.operation.SharedGroupOperation.Retry;
-import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.oplog.SharedGroupOperation;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Retry;
+import io.synap.protocol.oplog.StreamOperation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

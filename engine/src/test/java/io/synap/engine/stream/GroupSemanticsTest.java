@@ -3,11 +3,11 @@ package io.synap.engine.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.operation.SharedGroupOperation.Start;
-import io.synap.protocol.operation.SharedGroupOperation.Target;
-import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.SharedGroupOperation;
+import io.synap.protocol.oplog.SharedGroupOperation.Start;
+import io.synap.protocol.oplog.SharedGroupOperation.Target;
+import io.synap.protocol.oplog.StreamOperation;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -3,8 +3,8 @@ package io.synap.engine.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
-import io.synap.protocol.operation.StreamOperation.Mode;
-import io.synap.protocol.operation.StreamOperation.Trim.By;
+import io.synap.protocol.oplog.StreamOperation.Mode;
+import io.synap.protocol.oplog.StreamOperation.Trim.By;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

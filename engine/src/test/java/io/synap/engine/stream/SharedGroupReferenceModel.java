@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.retry.RedeliveryBackoff;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

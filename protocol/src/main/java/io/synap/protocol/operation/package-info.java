@@ -1,8 +1,4 @@
-/**
- * Operations: every change of state, in its canonical encoded form ({@link
- * io.synap.protocol.operation.EncodedOperation}) and in its decoded view ({@link
- * io.synap.protocol.operation.Operation}).
- */
+/** The values of operations that clients see. */
 @NullMarked
 package io.synap.protocol.operation;
 

@@ -1,6 +1,5 @@
 package io.synap.protocol.wire;
 
-import io.synap.protocol.text.StrictUtf8;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

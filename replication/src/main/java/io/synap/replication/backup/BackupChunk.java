@@ -1,6 +1,6 @@
 package io.synap.replication.backup;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 
 /**
  * The next bytes of one file of a {@link BackupExport}. The chunks of a file are consecutive. Immutable.

@@ -1,7 +1,7 @@
 package io.synap.replication.backup;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.NodePersistence;

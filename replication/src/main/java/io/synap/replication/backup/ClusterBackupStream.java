@@ -1,6 +1,6 @@
 package io.synap.replication.backup;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

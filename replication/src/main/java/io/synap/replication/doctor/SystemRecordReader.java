@@ -2,9 +2,9 @@ package io.synap.replication.doctor;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationType;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.WalScanner;

@@ -1,7 +1,7 @@
 package io.synap.replication.history;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.state.StateMachine;
 import java.util.Arrays;
 import java.util.function.IntToLongFunction;

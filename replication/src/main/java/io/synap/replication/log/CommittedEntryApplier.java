@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.replication.history.ShardSequenceVector;
 import java.io.Closeable;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.synap.replication.log;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ShardSequenceVector;

@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.replication.files.FileIoBuffer;
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.history.ShardSequenceVector;
 import java.io.Closeable;

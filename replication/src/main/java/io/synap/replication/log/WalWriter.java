@@ -2,7 +2,7 @@ package io.synap.replication.log;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.replication.files.Crc32cChecksum;
 import java.io.IOException;
 import java.time.Clock;

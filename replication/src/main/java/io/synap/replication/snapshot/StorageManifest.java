@@ -1,6 +1,6 @@
 package io.synap.replication.snapshot;
 
-import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;

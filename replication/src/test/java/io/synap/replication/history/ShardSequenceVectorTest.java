@@ -1,6 +1,6 @@
 package io.synap.replication.history;
 
-import static io.synap.protocol.operation.EpochSequenceNumbers.SKIPPED;
+import static io.synap.protocol.oplog.EpochSequenceNumbers.SKIPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicLong;

@@ -4,7 +4,7 @@ import static io.synap.replication.AwaitConditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.FakeStateMachine;
 import io.synap.replication.SeededTestRunner;
 import io.synap.replication.TestNode;

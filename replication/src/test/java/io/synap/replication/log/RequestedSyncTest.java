@@ -2,7 +2,7 @@ package io.synap.replication.log;
 
 import static io.synap.replication.AwaitConditions.awaitTrue;
 
-import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
 import io.synap.replication.files.FileIoBuffer;

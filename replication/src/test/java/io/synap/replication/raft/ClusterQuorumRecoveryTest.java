@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.FakeStateMachine;
 import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;

@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.StateMachine;
 import java.io.IOException;

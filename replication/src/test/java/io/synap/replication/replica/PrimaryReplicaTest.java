@@ -2,8 +2,8 @@ package io.synap.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.replication.TestNode;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ShardSequenceVector;

@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.security.Namespace;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

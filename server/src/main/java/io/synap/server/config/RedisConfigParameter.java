@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.text.ByteSize;
 import io.synap.replication.log.FsyncPolicy;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 import io.synap.extension.text.BoundedRegexCompiler;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;

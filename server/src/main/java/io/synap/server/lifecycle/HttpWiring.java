@@ -2,7 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;

@@ -2,8 +2,8 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.KvOperation;
 import io.synap.replication.log.OperationLog;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;

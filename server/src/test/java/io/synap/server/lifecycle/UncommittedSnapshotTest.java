@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.KvOperation;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.snapshot.SnapshotInfo;

@@ -8,8 +8,8 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.OperationWriter;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 

@@ -16,7 +16,7 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongUnaryOperator;

@@ -5,7 +5,7 @@ import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.backup.BackupChunk;
 import io.synap.replication.backup.BackupExport;

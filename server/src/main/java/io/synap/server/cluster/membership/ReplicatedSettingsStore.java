@@ -3,7 +3,7 @@ package io.synap.server.cluster.membership;
 import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.membership.SettingsRpcs.WriteSettingsRequest;
 import io.synap.server.cluster.sharding.GlobalStateSync;

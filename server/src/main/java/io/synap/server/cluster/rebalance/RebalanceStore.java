@@ -1,7 +1,7 @@
 package io.synap.server.cluster.rebalance;
 
 import io.synap.engine.record.SystemRecordState;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.core.node.SystemRecordService;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.synap.server.cluster.sharding;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.raft.ClusterMember;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;

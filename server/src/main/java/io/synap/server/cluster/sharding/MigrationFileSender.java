@@ -1,8 +1,8 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.engine.Shard;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.ShardControlOperation.RetainHistoryFiles;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.ShardControlOperation.RetainHistoryFiles;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.raft.ClusterMember;

@@ -9,7 +9,7 @@ import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import static io.synap.server.core.rpc.RpcCodec.REMAINING_BYTES;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;

@@ -2,8 +2,8 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.protocol.text.Plural;

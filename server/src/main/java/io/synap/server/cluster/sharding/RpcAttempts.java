@@ -2,7 +2,7 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.rpc.RpcAttempt;

@@ -4,7 +4,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.cluster.sharding.ShardGroupNameClient.Placement;

@@ -2,9 +2,9 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.engine.Shard;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.node.DataNode;

@@ -1,7 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.log.OperationLog;

@@ -1,7 +1,7 @@
 package io.synap.server.control.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.metrics.HistogramSnapshot;

@@ -2,7 +2,7 @@ package io.synap.server.control.admin;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.server.core.command.InfoPermissionFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;

@@ -5,7 +5,7 @@ import static io.synap.server.core.rpc.RpcCodec.BYTES;
 import static io.synap.server.core.rpc.RpcCodec.INT32;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.synap.server.control.listing;
 
 import io.synap.engine.Shard;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.control.listing.ListingRpcs.ListedItem;
 import io.synap.server.control.listing.ListingRpcs.ListingRequest;

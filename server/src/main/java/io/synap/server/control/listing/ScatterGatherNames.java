@@ -2,7 +2,7 @@ package io.synap.server.control.listing;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.synap.server.core.commandstats;
 
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.RoomAppendCursor;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.RoomAppendCursor;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.CounterArray;
 import io.synap.server.core.metrics.MetricLabelCache;

@@ -3,7 +3,7 @@ package io.synap.server.core.dispatch;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.RequestAttempt;

@@ -9,7 +9,7 @@ import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import static io.synap.server.core.rpc.RpcCodec.SHORT_STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.RequestAttempt;

@@ -8,7 +8,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookSession;

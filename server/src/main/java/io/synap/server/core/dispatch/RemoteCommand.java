@@ -1,7 +1,7 @@
 package io.synap.server.core.dispatch;
 
 import io.synap.client.wire.Arguments;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.RequestAttempt;

@@ -1,7 +1,7 @@
 package io.synap.server.core.metrics;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

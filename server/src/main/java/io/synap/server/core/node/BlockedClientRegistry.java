@@ -4,7 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import java.util.ArrayList;

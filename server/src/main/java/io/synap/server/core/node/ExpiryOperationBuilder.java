@@ -4,9 +4,9 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationFlags;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.OperationType;
 
 /**
  * Builds the ADVANCE operation, which processes a shard's expired items. Confined to the thread of its accessor, which

@@ -1,7 +1,7 @@
 package io.synap.server.core.node;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

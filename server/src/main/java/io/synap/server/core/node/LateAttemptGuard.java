@@ -7,11 +7,11 @@ import io.synap.engine.session.IdempotencySessionStore.RequestStatus;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.IdempotencyHeader;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.IdempotencyHeader;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.ShardControlOperation;
 import org.jspecify.annotations.Nullable;
 
 /**

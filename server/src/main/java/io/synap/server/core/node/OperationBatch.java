@@ -2,10 +2,10 @@ package io.synap.server.core.node;
 
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.Arrays;
 

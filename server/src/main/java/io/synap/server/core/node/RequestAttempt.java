@@ -2,7 +2,7 @@ package io.synap.server.core.node;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 
 /**
  * Identifies one attempt of a request. Immutable.

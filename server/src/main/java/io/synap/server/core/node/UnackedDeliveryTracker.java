@@ -3,7 +3,7 @@ package io.synap.server.core.node;
 import io.netty.util.collection.LongObjectHashMap;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

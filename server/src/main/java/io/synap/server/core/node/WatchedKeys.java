@@ -7,7 +7,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import java.util.Map;

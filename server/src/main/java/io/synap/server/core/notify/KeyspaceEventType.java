@@ -1,9 +1,9 @@
 package io.synap.server.core.notify;
 
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.CollectionVerb;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.CollectionVerb;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationType;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.synap.server.core.notify;
 
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

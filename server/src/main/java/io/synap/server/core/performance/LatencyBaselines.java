@@ -4,7 +4,7 @@ import io.synap.engine.record.SystemRecordState;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.config.PerformanceConfig;
 import io.synap.server.core.node.SystemRecordService;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.synap.server.core.rpc;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -1,7 +1,7 @@
 package io.synap.server.core.security;
 
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 
 /**
  * The defaults and access rules of the rooms (streams) and channels whose names start with a prefix. A hook is a

@@ -1,6 +1,6 @@
 package io.synap.server.core.security;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 

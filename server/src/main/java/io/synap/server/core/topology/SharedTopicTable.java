@@ -4,7 +4,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.synap.server.core.value;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 
 /** The argument that selects a database for one request, as SELECT does for a connection. Stateless. */
 public final class DatabaseParameter {

@@ -8,7 +8,7 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.text.StrictUtf8;
+import io.synap.protocol.wire.StrictUtf8;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package io.synap.server.core.value;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.protocol.wire.ProtobufReader;
 import io.synap.protocol.wire.ProtobufTags;
 import java.util.Arrays;

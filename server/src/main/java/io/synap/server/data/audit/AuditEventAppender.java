@@ -1,9 +1,9 @@
 package io.synap.server.data.audit;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.StreamEventFieldFormat;
-import io.synap.protocol.operation.StreamOperation.Mode;
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamOperation.Mode;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.InternalRoomWriter;
 import io.synap.server.data.stream.StreamService;

@@ -2,9 +2,9 @@ package io.synap.server.data.collection;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.node.ShardAccessor;
 

@@ -2,7 +2,7 @@ package io.synap.server.data.collection;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.transport.resp.RespCommandContext;
 

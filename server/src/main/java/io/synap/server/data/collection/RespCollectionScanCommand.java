@@ -3,7 +3,7 @@ package io.synap.server.data.collection;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;

@@ -5,8 +5,8 @@ import static io.synap.server.data.collection.CollectionAccessor.locked;
 import static io.synap.server.data.collection.CollectionAccessor.write;
 
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;

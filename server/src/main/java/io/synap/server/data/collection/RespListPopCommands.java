@@ -4,8 +4,8 @@ import static io.synap.server.data.collection.CollectionAccessor.locked;
 import static io.synap.server.data.collection.CollectionAccessor.write;
 
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;

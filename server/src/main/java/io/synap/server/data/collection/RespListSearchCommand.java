@@ -4,7 +4,7 @@ import static io.synap.server.data.collection.CollectionAccessor.write;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import java.util.List;

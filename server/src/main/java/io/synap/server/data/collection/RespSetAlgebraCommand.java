@@ -1,7 +1,7 @@
 package io.synap.server.data.collection;
 
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;

@@ -4,7 +4,7 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.ResumableCommand;

@@ -3,7 +3,7 @@ package io.synap.server.data.completion;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.rpc.NoBody;

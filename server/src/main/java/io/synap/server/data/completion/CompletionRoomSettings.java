@@ -1,7 +1,7 @@
 package io.synap.server.data.completion;
 
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 
 /**
  * The limits of completion rooms: the streams in which the server reports the results of long operations to their

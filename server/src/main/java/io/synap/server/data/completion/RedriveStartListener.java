@@ -1,6 +1,6 @@
 package io.synap.server.data.completion;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.security.OperationRequester;
 
 /** Receives the redrives that clients start. Implementations are thread-safe. */

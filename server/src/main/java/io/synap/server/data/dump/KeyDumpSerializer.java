@@ -14,7 +14,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;

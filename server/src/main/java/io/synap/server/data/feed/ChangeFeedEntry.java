@@ -1,8 +1,8 @@
 package io.synap.server.data.feed;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.ValueType;
 
 /**
  * One entry of the change feed: a change of a key, queue, room (stream), topic or consumer group. Immutable.

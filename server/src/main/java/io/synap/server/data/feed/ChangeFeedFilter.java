@@ -2,7 +2,7 @@ package io.synap.server.data.feed;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.data.feed.ChangeFeedEntry.Detail;

@@ -2,7 +2,7 @@ package io.synap.server.data.feed;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;

@@ -8,7 +8,7 @@ import static io.synap.server.core.rpc.RpcCodec.INT8;
 import static io.synap.server.core.rpc.RpcCodec.SHORT_STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;

@@ -1,7 +1,7 @@
 package io.synap.server.data.feed;
 
-import io.synap.protocol.operation.BinaryNameEscaper;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.BinaryNameEscaper;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;

@@ -1,6 +1,6 @@
 package io.synap.server.data.feed;
 
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.OperationType;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -22,7 +22,7 @@ import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import java.util.stream.Stream;
 
 /**

@@ -7,7 +7,7 @@ import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.node.ShardAccessor;

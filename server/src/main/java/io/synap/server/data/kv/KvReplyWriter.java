@@ -5,7 +5,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandScatter;

@@ -1,6 +1,6 @@
 package io.synap.server.data.kv;
 
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 

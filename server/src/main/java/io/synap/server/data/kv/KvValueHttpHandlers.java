@@ -5,7 +5,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;

@@ -7,7 +7,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;

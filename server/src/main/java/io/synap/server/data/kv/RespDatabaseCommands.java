@@ -1,6 +1,6 @@
 package io.synap.server.data.kv;
 
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.server.core.node.RedisDatabaseService;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;

@@ -8,7 +8,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.data.kv.KeyMoveService.Kind;

@@ -3,7 +3,7 @@ package io.synap.server.data.kv;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;

@@ -1,7 +1,7 @@
 package io.synap.server.data.kv;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.value.JsonObjectReader;

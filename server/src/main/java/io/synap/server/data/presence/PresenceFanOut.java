@@ -1,7 +1,7 @@
 package io.synap.server.data.presence;
 
-import io.synap.protocol.operation.BinaryNameEscaper;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.BinaryNameEscaper;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import java.util.ArrayDeque;

@@ -1,6 +1,6 @@
 package io.synap.server.data.presence;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.synap.server.data.presence;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommonCommandFields;
-import io.synap.protocol.operation.BinaryNameEscaper;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.BinaryNameEscaper;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;

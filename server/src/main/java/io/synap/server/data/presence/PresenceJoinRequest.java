@@ -5,7 +5,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.security.Namespace;

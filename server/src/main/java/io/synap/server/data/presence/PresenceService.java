@@ -2,7 +2,7 @@ package io.synap.server.data.presence;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import java.time.Clock;

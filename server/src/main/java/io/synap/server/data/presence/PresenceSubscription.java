@@ -1,7 +1,7 @@
 package io.synap.server.data.presence;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -2,8 +2,8 @@ package io.synap.server.data.presence;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.BinaryNameEscaper;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.BinaryNameEscaper;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.dispatch.SubscriptionHandle;

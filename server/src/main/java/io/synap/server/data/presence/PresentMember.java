@@ -1,6 +1,6 @@
 package io.synap.server.data.presence;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 
 /**
  * A member of a room at one moment.

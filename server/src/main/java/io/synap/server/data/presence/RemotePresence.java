@@ -1,7 +1,7 @@
 package io.synap.server.data.presence;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.rpc.RpcCodec;

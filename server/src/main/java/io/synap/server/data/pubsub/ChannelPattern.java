@@ -2,7 +2,7 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.server.core.rpc.RpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

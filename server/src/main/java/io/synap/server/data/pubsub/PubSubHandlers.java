@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;

@@ -6,7 +6,7 @@ import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;

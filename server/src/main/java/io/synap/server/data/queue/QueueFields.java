@@ -20,7 +20,7 @@ import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
 
 /**

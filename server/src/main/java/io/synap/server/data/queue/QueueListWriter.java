@@ -4,7 +4,7 @@ import io.synap.engine.queue.Queue;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.control.listing.ListingRpcs;
 import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.ListPagination;

@@ -2,7 +2,7 @@ package io.synap.server.data.queue;
 
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.command.Field;
-import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueOperationCodec;
 import java.util.List;
 
 /**

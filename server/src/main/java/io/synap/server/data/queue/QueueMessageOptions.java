@@ -3,8 +3,8 @@ package io.synap.server.data.queue;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.oplog.OperationWriter;
+import io.synap.protocol.oplog.QueueOperationCodec;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

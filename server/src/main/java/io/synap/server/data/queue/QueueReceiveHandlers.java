@@ -3,7 +3,7 @@ package io.synap.server.data.queue;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;

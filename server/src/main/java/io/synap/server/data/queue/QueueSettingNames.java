@@ -2,7 +2,7 @@ package io.synap.server.data.queue;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
 import java.util.Map;
 

@@ -1,6 +1,6 @@
 package io.synap.server.data.queue;
 
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.EnumMap;
 import java.util.Map;

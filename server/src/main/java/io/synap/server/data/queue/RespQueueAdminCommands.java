@@ -1,8 +1,8 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.operation.QueueOperation.ConfigureMode;
-import io.synap.protocol.operation.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
+import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;

@@ -5,7 +5,7 @@ import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.transport.resp.BlockingCommand;

@@ -7,7 +7,7 @@ import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import static io.synap.server.core.rpc.RpcCodec.SHORT_STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;

@@ -1,7 +1,7 @@
 package io.synap.server.data.script;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.oplog.IdempotencyLimits;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;

@@ -7,7 +7,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;

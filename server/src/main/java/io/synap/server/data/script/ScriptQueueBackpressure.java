@@ -1,7 +1,7 @@
 package io.synap.server.data.script;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.ShardAccessor;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.synap.server.data.stream;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.cluster.forwarding.InterestSender;
 import io.synap.server.core.node.DataNode;

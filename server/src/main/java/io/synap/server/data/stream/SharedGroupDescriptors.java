@@ -11,7 +11,7 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.operation.SharedGroupOperation.Config.MILLIS_MAX;
+import static io.synap.protocol.oplog.SharedGroupOperation.Config.MILLIS_MAX;
 import static io.synap.server.core.command.DeliveryFields.DEAD_LETTER_FILTER;
 import static io.synap.server.core.command.DeliveryFields.DEATH_REASON;
 import static io.synap.server.core.command.DeliveryFields.NO_ACK;

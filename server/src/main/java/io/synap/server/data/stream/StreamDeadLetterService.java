@@ -2,12 +2,12 @@ package io.synap.server.data.stream;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
-import io.synap.protocol.operation.SharedGroupOperation.Selection;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.OperationWriter;
+import io.synap.protocol.oplog.SharedGroupOperation;
+import io.synap.protocol.oplog.SharedGroupOperation.RedriveAction;
+import io.synap.protocol.oplog.SharedGroupOperation.Selection;
+import io.synap.protocol.oplog.SharedGroupOperationCodec;
 import io.synap.server.core.node.ShardAccessor;
 
 /**

@@ -7,7 +7,7 @@ import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.time.NodeClock;

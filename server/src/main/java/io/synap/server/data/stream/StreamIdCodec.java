@@ -2,7 +2,7 @@ package io.synap.server.data.stream;
 
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.resp.RespText;
 
 /**

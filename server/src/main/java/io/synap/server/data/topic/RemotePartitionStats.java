@@ -1,7 +1,7 @@
 package io.synap.server.data.topic;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;

@@ -10,7 +10,7 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.engine.stream.StreamRoom;
 import io.synap.engine.topic.TopicState;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;

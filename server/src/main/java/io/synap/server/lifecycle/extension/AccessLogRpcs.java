@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;

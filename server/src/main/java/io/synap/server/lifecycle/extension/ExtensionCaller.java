@@ -6,7 +6,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;

@@ -11,7 +11,7 @@ import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordEncoder;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.RemoteCommandClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;

@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;

@@ -2,7 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.KeyChangeNotifier;
 import io.synap.server.core.security.ClientIdentity;

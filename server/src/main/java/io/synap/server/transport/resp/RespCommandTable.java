@@ -3,7 +3,7 @@ package io.synap.server.transport.resp;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;

@@ -3,7 +3,7 @@ package io.synap.server.transport.resp;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;

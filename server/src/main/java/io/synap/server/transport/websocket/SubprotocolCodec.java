@@ -3,7 +3,7 @@ package io.synap.server.transport.websocket;
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.node.IdempotencySequencer;

@@ -7,7 +7,7 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.control.account.ConnectionCommandDescriptors;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;

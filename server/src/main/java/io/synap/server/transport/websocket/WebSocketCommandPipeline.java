@@ -1,7 +1,7 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.limit.RequestHeapBudget;

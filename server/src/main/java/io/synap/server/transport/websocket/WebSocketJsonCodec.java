@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.control.account.ConnectionCommandDescriptors;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;

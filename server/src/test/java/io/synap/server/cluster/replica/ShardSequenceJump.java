@@ -1,8 +1,8 @@
 package io.synap.server.cluster.replica;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.replication.log.OperationLog;
 import io.synap.server.core.node.DataNode;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.synap.server.cluster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.backup.BackupChunk;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.ClusterBackupReceiver;

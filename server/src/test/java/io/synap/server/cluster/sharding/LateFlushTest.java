@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.testkit.ShardGroupCluster;

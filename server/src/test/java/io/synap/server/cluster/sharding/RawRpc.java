@@ -1,6 +1,6 @@
 package io.synap.server.cluster.sharding;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;

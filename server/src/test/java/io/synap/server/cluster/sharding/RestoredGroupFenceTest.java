@@ -3,7 +3,7 @@ package io.synap.server.cluster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.Shard;
-import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.backup.BackupCreator;

@@ -3,7 +3,7 @@ package io.synap.server.cluster.sharding;
 import static io.synap.server.cluster.sharding.TopicCluster.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.ShardGroupTopology;

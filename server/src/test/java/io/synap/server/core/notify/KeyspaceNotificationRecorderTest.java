@@ -2,7 +2,7 @@ package io.synap.server.core.notify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.KvService;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.AccountFixture;

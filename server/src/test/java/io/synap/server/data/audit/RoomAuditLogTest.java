@@ -15,7 +15,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;

@@ -1,6 +1,6 @@
 package io.synap.server.data.feed;
 
-import static io.synap.protocol.operation.EpochSequenceNumbers.SKIPPED;
+import static io.synap.protocol.oplog.EpochSequenceNumbers.SKIPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.files.DiskFileStore;

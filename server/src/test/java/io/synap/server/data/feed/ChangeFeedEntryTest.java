@@ -2,7 +2,7 @@ package io.synap.server.data.feed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.data.feed.ChangeFeedEntry.Detail;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.SystemRecordOperation;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.SystemRecordOperation;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;

@@ -2,8 +2,8 @@ package io.synap.server.data.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationType;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.extension.LogServerFixture;

@@ -3,7 +3,7 @@ package io.synap.server.data.presence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.forwarding.SteppedMemberLinks;
 import io.synap.server.core.limit.FakeHeap;
 import java.time.Clock;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.ShardLock;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.TopicOperation.CreateGroup;
-import io.synap.protocol.operation.TopicOperation.Source;
-import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.TopicOperation.CreateGroup;
+import io.synap.protocol.oplog.TopicOperation.Source;
+import io.synap.protocol.oplog.TopicOperation.Strategy;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.ExclusiveGroupState.MemberState;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.StreamOperation.Settings;
-import io.synap.protocol.operation.TopicOperation.PartitionOffset;
-import io.synap.protocol.operation.TopicOperation.Source;
-import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.StreamOperation.Settings;
+import io.synap.protocol.oplog.TopicOperation.PartitionOffset;
+import io.synap.protocol.oplog.TopicOperation.Source;
+import io.synap.protocol.oplog.TopicOperation.Strategy;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.data.topic.TopicLimits;

@@ -2,7 +2,7 @@ package io.synap.server.process.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.process.ServerProcess;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;

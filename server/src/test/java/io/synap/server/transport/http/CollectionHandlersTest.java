@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.node.DataMemoryBudget;
 import java.io.IOException;

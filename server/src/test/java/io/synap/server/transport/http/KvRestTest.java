@@ -2,11 +2,11 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.CollectionOperation;
-import io.synap.protocol.operation.CollectionVerb;
-import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.CollectionOperation;
+import io.synap.protocol.oplog.CollectionVerb;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.node.ShardAccessor;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;

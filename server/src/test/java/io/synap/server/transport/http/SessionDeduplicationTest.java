@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.operation.IdempotencyLimits;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencyLimits;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.core.command.CommandCatalogue;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
-import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.protocol.v1.Answer;
 import io.synap.protocol.v1.ClientFrame;
 import io.synap.protocol.v1.Request;

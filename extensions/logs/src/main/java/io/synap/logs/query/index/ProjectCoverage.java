@@ -1,7 +1,7 @@
 package io.synap.logs.query.index;
 
 import io.synap.client.room.RoomInfo;
-import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

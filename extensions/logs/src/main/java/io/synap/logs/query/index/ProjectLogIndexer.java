@@ -16,7 +16,7 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.oplog.EpochSequenceNumbers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.synap.server.data.collection.bits;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionArgumentParser;

@@ -8,7 +8,7 @@ import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.dispatch.PartialGather;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;

@@ -14,7 +14,7 @@ import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
 import io.synap.server.core.command.InternalQueues;

@@ -1,10 +1,10 @@
 package io.synap.server.data.collection.sorted;
 
-import static io.synap.protocol.operation.ValueType.SORTED_SET;
+import static io.synap.protocol.oplog.ValueType.SORTED_SET;
 import static io.synap.server.data.collection.CollectionAccessor.locked;
 
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.oplog.CollectionOperationWriter;
 import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;

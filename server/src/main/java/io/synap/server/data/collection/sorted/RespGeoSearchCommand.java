@@ -1,6 +1,6 @@
 package io.synap.server.data.collection.sorted;
 
-import static io.synap.protocol.operation.ValueType.SORTED_SET;
+import static io.synap.protocol.oplog.ValueType.SORTED_SET;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.memory.RawMemory;

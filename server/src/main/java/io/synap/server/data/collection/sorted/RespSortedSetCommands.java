@@ -1,10 +1,10 @@
 package io.synap.server.data.collection.sorted;
 
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_ABSENT;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_GREATER;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_LESS;
-import static io.synap.protocol.operation.CollectionOperationWriter.IF_PRESENT;
-import static io.synap.protocol.operation.ValueType.SORTED_SET;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_ABSENT;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_GREATER;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_LESS;
+import static io.synap.protocol.oplog.CollectionOperationWriter.IF_PRESENT;
+import static io.synap.protocol.oplog.ValueType.SORTED_SET;
 import static io.synap.server.data.collection.CollectionAccessor.locked;
 
 import io.synap.engine.family.OperationOutcome;
@@ -12,7 +12,7 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.oplog.CollectionOperationWriter;
 import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;

@@ -1,11 +1,11 @@
 package io.synap.server.data.collection.sorted;
 
-import static io.synap.protocol.operation.ValueType.SORTED_SET;
+import static io.synap.protocol.oplog.ValueType.SORTED_SET;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.OffHeapMemberBuffer;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;

@@ -2,7 +2,7 @@ package io.synap.server.data.stream.event;
 
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;

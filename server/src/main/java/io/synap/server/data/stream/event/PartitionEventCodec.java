@@ -2,7 +2,7 @@ package io.synap.server.data.stream.event;
 
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.command.CommonCommandFields;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.IntegerArguments;

@@ -5,7 +5,7 @@ import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamIdCodec;

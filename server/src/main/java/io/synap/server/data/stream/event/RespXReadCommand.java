@@ -2,7 +2,7 @@ package io.synap.server.data.stream.event;
 
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.transport.resp.RespCommandContext;

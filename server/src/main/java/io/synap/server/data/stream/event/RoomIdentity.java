@@ -3,7 +3,7 @@ package io.synap.server.data.stream.event;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -2,7 +2,7 @@ package io.synap.server.data.stream.event;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamDescriptors;

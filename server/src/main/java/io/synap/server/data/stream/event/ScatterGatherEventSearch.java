@@ -3,7 +3,7 @@ package io.synap.server.data.stream.event;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.HistoryLoad;

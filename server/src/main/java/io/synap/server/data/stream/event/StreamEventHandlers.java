@@ -7,7 +7,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IntegerArguments;

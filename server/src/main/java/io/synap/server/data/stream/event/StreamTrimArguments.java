@@ -2,7 +2,7 @@ package io.synap.server.data.stream.event;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.oplog.StreamOperation.Trim;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.transport.resp.RespCommandContext;
 

@@ -4,7 +4,7 @@ import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.PendingStreamEntry;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RespStreamCommands;

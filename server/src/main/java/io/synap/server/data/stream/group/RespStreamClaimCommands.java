@@ -2,7 +2,7 @@ package io.synap.server.data.stream.group;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.protocol.oplog.SharedGroupOperation.Target;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.SharedGroupDeliveryService;

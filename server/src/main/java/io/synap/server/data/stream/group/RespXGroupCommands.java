@@ -3,7 +3,7 @@ package io.synap.server.data.stream.group;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.oplog.SharedGroupOperation.Start;
 import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.SharedGroupService;
 import io.synap.server.data.stream.StreamIdCodec;

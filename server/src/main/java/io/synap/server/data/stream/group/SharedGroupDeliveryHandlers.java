@@ -5,7 +5,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.protocol.oplog.SharedGroupOperation.Retry;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;

@@ -1,7 +1,7 @@
 package io.synap.server.data.stream.group;
 
 import io.synap.protocol.command.Field;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;

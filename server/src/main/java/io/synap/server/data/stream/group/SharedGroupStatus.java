@@ -3,7 +3,7 @@ package io.synap.server.data.stream.group;
 import io.synap.engine.stream.ConsumerGroupCounters;
 import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.SharedConsumerGroup;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamIdCodec;

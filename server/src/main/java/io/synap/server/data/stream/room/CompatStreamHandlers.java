@@ -2,8 +2,8 @@ package io.synap.server.data.stream.room;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.CommonCommandFields;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;

@@ -2,8 +2,8 @@ package io.synap.server.data.stream.room;
 
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
-import io.synap.protocol.operation.StreamOperation.Mode;
-import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.oplog.StreamOperation.Mode;
+import io.synap.protocol.oplog.StreamOperation.Trim;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;

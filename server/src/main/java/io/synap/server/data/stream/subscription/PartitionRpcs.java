@@ -9,7 +9,7 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;

@@ -4,7 +4,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.HistoryLoad;
 import io.synap.server.core.node.HistoryMissException;

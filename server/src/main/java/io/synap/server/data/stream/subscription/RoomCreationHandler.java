@@ -1,8 +1,8 @@
 package io.synap.server.data.stream.subscription;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.StreamOperation.Mode;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.MemberLink;

@@ -3,7 +3,7 @@ package io.synap.server.data.stream.subscription;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardBusyException;

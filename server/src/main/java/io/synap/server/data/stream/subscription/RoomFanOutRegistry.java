@@ -1,7 +1,7 @@
 package io.synap.server.data.stream.subscription;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.RoomIdentity;

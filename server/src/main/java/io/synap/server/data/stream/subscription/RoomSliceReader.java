@@ -1,7 +1,7 @@
 package io.synap.server.data.stream.subscription;
 
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamService;

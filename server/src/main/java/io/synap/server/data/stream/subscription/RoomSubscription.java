@@ -3,7 +3,7 @@ package io.synap.server.data.stream.subscription;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.node.HistoryMissException;

@@ -1,7 +1,7 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import java.util.function.Function;

@@ -6,7 +6,7 @@ import io.synap.engine.topic.TopicState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionHandle;

@@ -2,9 +2,9 @@ package io.synap.server.data.topic.json;
 
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.ExclusiveGroupState.MemberState;
-import io.synap.protocol.operation.TopicOperation.PartitionOffset;
-import io.synap.protocol.operation.TopicOperation.Source;
-import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.protocol.oplog.TopicOperation.PartitionOffset;
+import io.synap.protocol.oplog.TopicOperation.Source;
+import io.synap.protocol.oplog.TopicOperation.Strategy;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.topic.ExclusiveGroupService;

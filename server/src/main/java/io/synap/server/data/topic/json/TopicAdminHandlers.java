@@ -2,8 +2,8 @@ package io.synap.server.data.topic.json;
 
 import io.synap.engine.stream.StreamRoom;
 import io.synap.engine.topic.TopicState;
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;

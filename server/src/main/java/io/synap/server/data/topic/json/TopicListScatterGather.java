@@ -2,7 +2,7 @@ package io.synap.server.data.topic.json;
 
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.TopicState;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.control.listing.ListingRpcs;
 import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.CommandCall;

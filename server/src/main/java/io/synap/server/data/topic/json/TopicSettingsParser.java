@@ -1,6 +1,6 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.RoomSettingsJson;

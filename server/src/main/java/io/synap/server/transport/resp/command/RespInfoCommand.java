@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.InfoPermissionFilter;
 import io.synap.server.core.metrics.ProcessMetrics;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.transport.resp.ClientTrackingState;
 import io.synap.server.transport.resp.ClientTrackingState.Mode;
 import io.synap.server.transport.resp.ClientTrackingState.Options;

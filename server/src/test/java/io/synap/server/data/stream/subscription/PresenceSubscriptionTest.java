@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.data.presence.PresentMember;
 import io.synap.server.data.stream.subscription.RoomSubscriptionFixture.Subscriber;
 import io.synap.testoutput.TestEffort;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;

@@ -1,0 +1,159 @@
+package io.synap.protocol.oplog;
+
+import io.synap.protocol.operation.DeathReason;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A change of a queue. Times are in milliseconds, relative to the time of the operation.
+ *
+ * <p>The encoded form has the queue's name as its key and a body as its value, see {@link QueueOperationCodec}.
+ */
+public sealed interface QueueOperation extends Operation {
+    /** The queue's name. */
+    Bytes queue();
+
+    /** Whether the queue may or must exist. Codes are part of the on-disk format. */
+    enum ConfigureMode {
+        EITHER(0),
+        CREATE(1),
+        UPDATE(2);
+
+        private final int code;
+
+        ConfigureMode(int code) {
+            this.code = code;
+        }
+
+        /** The code on disk. */
+        public int code() {
+            return code;
+        }
+
+        /** The mode from the first byte of a CONFIGURE. */
+        public static ConfigureMode ofCode(int code) {
+            return switch (code & ~QueueOperationCodec.CONTINUES_IDS) {
+                case 1 -> CREATE;
+                case 2 -> UPDATE;
+                default -> EITHER;
+            };
+        }
+    }
+
+    /** Which messages are purged. Codes are part of the on-disk format. */
+    enum PurgeScope {
+        /** Waiting messages; not those in flight and not dead letters. */
+        READY(0),
+        /** All messages. */
+        ALL(1),
+        DEAD(2);
+
+        private final int code;
+
+        PurgeScope(int code) {
+            this.code = code;
+        }
+
+        /** The code on disk. */
+        public int code() {
+            return code;
+        }
+
+        /** The scope from the first byte of a PURGE. */
+        public static PurgeScope ofCode(int code) {
+            return switch (code & ~QueueOperationCodec.CLEARS_DEDUP_IDS) {
+                case 1 -> ALL;
+                case 2 -> DEAD;
+                default -> READY;
+            };
+        }
+    }
+
+    /** Identifies a delivery when it is settled; delivery 0 stands for the current one. */
+    record Receipt(long id, int delivery) {}
+
+    record Header(Bytes name, Bytes value) {}
+
+    /**
+     * A message to be published.
+     *
+     * @param priority 0 to 9, or -1 for the queue's default
+     * @param delayMillis 0 for none
+     * @param ttlMillis 0 for the queue's default
+     * @param maxDeliveries 0 for the queue's default
+     * @param dedupId empty for none
+     * @param orderingKey empty for none
+     */
+    record Message(
+            Bytes payload,
+            int priority,
+            long delayMillis,
+            long ttlMillis,
+            int maxDeliveries,
+            Bytes dedupId,
+            Bytes orderingKey,
+            List<Header> headers) {}
+
+    /** Creates a queue or changes some of its settings. */
+    record Configure(Bytes queue, ConfigureMode mode, Map<QueueSetting, Long> changes) implements QueueOperation {}
+
+    record Delete(Bytes queue) implements QueueOperation {}
+
+    record Purge(Bytes queue, PurgeScope scope) implements QueueOperation {}
+
+    /** Publishes all messages, or none when they do not fit. */
+    record Publish(Bytes queue, List<Message> messages) implements QueueOperation {}
+
+    /**
+     * Delivers messages.
+     *
+     * @param leaseMillis 0 for the queue's default
+     * @param noAck whether messages are removed as soon as they are delivered
+     */
+    record Receive(Bytes queue, Bytes consumer, int messagesMax, long leaseMillis, boolean noAck)
+            implements QueueOperation {}
+
+    record Ack(Bytes queue, List<Receipt> receipts) implements QueueOperation {}
+
+    /** Nacks messages. The delay may be {@link QueueOperationCodec#BACKOFF} or another special value from there. */
+    record Nack(Bytes queue, long delayMillis, Bytes error, List<Receipt> receipts) implements QueueOperation {}
+
+    /** Dead-letters messages. */
+    record Reject(Bytes queue, Bytes error, List<Receipt> receipts) implements QueueOperation {}
+
+    /** Sets the end of leases to this long from now. */
+    record Extend(Bytes queue, long leaseMillis, List<Receipt> receipts) implements QueueOperation {}
+
+    /** Republishes dead letters by id. */
+    record Redrive(Bytes queue, List<Long> ids) implements QueueOperation {}
+
+    /**
+     * Starts a redrive of the dead letters that match a filter.
+     *
+     * @param reason the code of a {@link DeathReason}, 0 for any
+     * @param error a substring of the last error; empty for any error
+     * @param deadLetteredFrom the start of the dead-lettering time range, in milliseconds since 1970
+     * @param deadLetteredBefore the end of that range; 0 for no limit
+     * @param messagesMax 0 for all
+     * @param perSecond 0 for no limit
+     */
+    record BeginRedrive(
+            Bytes queue,
+            int reason,
+            Bytes error,
+            long deadLetteredFrom,
+            long deadLetteredBefore,
+            long messagesMax,
+            int perSecond)
+            implements QueueOperation {}
+
+    record EndRedrive(Bytes queue) implements QueueOperation {}
+
+    /**
+     * Removes messages.
+     *
+     * @param onlyDead whether only dead letters are removed, and others count as not found; else messages are removed
+     * whatever their state
+     */
+    record Remove(Bytes queue, boolean onlyDead, List<Long> ids) implements QueueOperation {}
+}

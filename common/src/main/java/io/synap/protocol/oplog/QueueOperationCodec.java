@@ -1,0 +1,386 @@
+package io.synap.protocol.oplog;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
+import io.synap.protocol.oplog.QueueOperation.Header;
+import io.synap.protocol.oplog.QueueOperation.Message;
+import io.synap.protocol.oplog.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.QueueOperation.Receipt;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The bodies of operations on queues. Thread-safe, no state.
+ *
+ * <pre>
+ * QUEUE_CONFIGURE      u8 mode and {@link #CONTINUES_IDS}, then for each setting: u8 code, i64 value
+ * QUEUE_DELETE         nothing
+ * QUEUE_PURGE          u8 scope and {@link #CLEARS_DEDUP_IDS}
+ * QUEUE_PUBLISH        for each message: u8 {@link #HAS_PRIORITY flags}, then the fields of the set flags in
+ *                      the order of their bits, bytes payload
+ * QUEUE_RECEIVE        u8 1 for no ack else 0, i32 maximum number of messages, i64 lease, bytes consumer
+ * QUEUE_ACK            receipts: for each i64 id, i32 delivery
+ * QUEUE_NACK           i64 delay, bytes error, receipts
+ * QUEUE_REJECT         bytes error, receipts
+ * QUEUE_EXTEND         i64 lease, receipts
+ * QUEUE_REDRIVE        for each message: i64 id
+ * QUEUE_BEGIN_REDRIVE  u8 reason and {@link #REDRIVES_CONCURRENTLY}, bytes error, i64 died from, i64 died before,
+ *                      i64 maximum number of messages, i32 per second
+ * QUEUE_END_REDRIVE    nothing
+ * QUEUE_REMOVE         u8 1 if only dead letters else 0, and {@link #CLEARS_DEDUP_IDS}; for each message: i64 id
+ * </pre>
+ *
+ * Bytes are a u32 length and the bytes. Headers are bytes that hold for each header: u16 length and name,
+ * u16 length and value.
+ */
+public final class QueueOperationCodec {
+    /** A u8 code and an i64 value. */
+    private static final int SETTING_BYTES = 9;
+
+    /** An i64 message id and an i32 delivery number. */
+    private static final int RECEIPT_BYTES = 12;
+
+    /** PUBLISH: u8 priority. */
+    public static final int HAS_PRIORITY = 1;
+    /** PUBLISH: i64 delay, milliseconds. */
+    public static final int HAS_DELAY = 1 << 1;
+    /** PUBLISH: i64 time to live, milliseconds. */
+    public static final int HAS_TTL = 1 << 2;
+    /** PUBLISH: i32 maximum number of deliveries. */
+    public static final int HAS_MAX_DELIVERIES = 1 << 3;
+    /** PUBLISH: a length-prefixed deduplication id. */
+    public static final int HAS_DEDUP_ID = 1 << 4;
+    /** PUBLISH: a length-prefixed ordering key. */
+    public static final int HAS_ORDERING_KEY = 1 << 5;
+    /** PUBLISH: a length-prefixed block of headers. */
+    public static final int HAS_HEADERS = 1 << 6;
+    /**
+     * PUBLISH: a full queue that drops its oldest messages drops them in the order of their ids, whatever their state,
+     * and does not wait for messages that consumers process. In logs of earlier versions the flag is missing: there,
+     * READY messages were dropped first.
+     */
+    public static final int DROPS_BY_ID = 1 << 7;
+
+    /** NACK: the delay value for the queue's backoff. */
+    public static final long BACKOFF = -1;
+    /** NACK, only in logs of earlier versions: redeliver at once and never dead-letter, but count the delivery. */
+    public static final long RELEASE_COUNTED = -2;
+    /**
+     * NACK: the delay value for a message that its consumer had not started: deliver it again at once and do not count
+     * the delivery.
+     */
+    public static final long RELEASE = -3;
+    /**
+     * NACK, only in logs of earlier versions: like {@link #SUBSCRIPTION_LOST}, but the delay stops growing after eight consecutive
+     * losses.
+     */
+    public static final long SUBSCRIPTION_LOST_LEGACY = -4;
+    /**
+     * NACK: the delay value that requeues a message at once, after all messages of the same priority published so far.
+     */
+    public static final long REQUEUE_AT_TAIL = -5;
+    /**
+     * NACK: the delay value for messages in progress when their subscription ended: like RELEASE, but with a delay if
+     * that happens repeatedly.
+     */
+    public static final long SUBSCRIPTION_LOST = -6;
+
+    /**
+     * CONFIGURE: in its first byte, whether a queue that was removed and is created again continues its message ids.
+     */
+    public static final int CONTINUES_IDS = 4;
+    /** PURGE and REMOVE, a flag in the first byte: the deduplication ids of the removed messages may be reused. */
+    public static final int CLEARS_DEDUP_IDS = 4;
+    /** BEGIN_REDRIVE, a flag in the first byte: running redrives continue instead of being replaced. */
+    public static final int REDRIVES_CONCURRENTLY = 1 << 7;
+    /**
+     * BEGIN_REDRIVE, a flag in the first byte: all redriven messages lose their TTL. Without the flag, only expired
+     * messages do.
+     */
+    public static final int REDRIVES_WITHOUT_TTL = 1 << 6;
+    /** REDRIVE, a flag in each id with the meaning of {@link #REDRIVES_WITHOUT_TTL}. */
+    public static final long WITHOUT_TTL = 1L << 62;
+
+    /** An upper bound on the fixed-size fields of one body or message. */
+    private static final int FIXED_BYTES_MAX = 64;
+
+    private QueueOperationCodec() {}
+
+    /** The maximum length of the body and the name. */
+    static int encodedLengthMax(QueueOperation operation) {
+        return operation.queue().length()
+                + FIXED_BYTES_MAX
+                + switch (operation) {
+                    case QueueOperation.Configure configure ->
+                        SETTING_BYTES * configure.changes().size();
+                    case QueueOperation.Publish publish ->
+                        publish.messages().stream()
+                                .mapToInt(QueueOperationCodec::encodedLengthMax)
+                                .sum();
+                    case QueueOperation.Receive receive -> receive.consumer().length();
+                    case QueueOperation.Ack ack ->
+                        RECEIPT_BYTES * ack.receipts().size();
+                    case QueueOperation.Nack nack ->
+                        nack.error().length() + RECEIPT_BYTES * nack.receipts().size();
+                    case QueueOperation.Reject reject ->
+                        reject.error().length()
+                                + RECEIPT_BYTES * reject.receipts().size();
+                    case QueueOperation.Extend extend ->
+                        RECEIPT_BYTES * extend.receipts().size();
+                    case QueueOperation.Redrive redrive -> 8 * redrive.ids().size();
+                    case QueueOperation.BeginRedrive begin -> begin.error().length();
+                    case QueueOperation.Remove remove -> 8 * remove.ids().size();
+                    case QueueOperation.Delete ignored -> 0;
+                    case QueueOperation.Purge ignored -> 0;
+                    case QueueOperation.EndRedrive ignored -> 0;
+                };
+    }
+
+    private static int encodedLengthMax(Message message) {
+        int headers = 0;
+        for (Header header : message.headers()) {
+            headers += 4 + header.name().length() + header.value().length();
+        }
+        return FIXED_BYTES_MAX
+                + message.payload().length()
+                + message.dedupId().length()
+                + message.orderingKey().length()
+                + headers;
+    }
+
+    /** Writes the canonical form at an address and returns its length in bytes. */
+    static int encode(QueueOperation operation, long target) {
+        OperationWriter writer = new OperationWriter();
+        writer.begin(type(operation), operation.queue());
+        switch (operation) {
+            case QueueOperation.Configure configure -> {
+                writer.putByte(configure.mode().code() | CONTINUES_IDS);
+                configure
+                        .changes()
+                        .forEach((setting, value) ->
+                                writer.putByte(setting.code()).putLong(value));
+            }
+            case QueueOperation.Purge purge -> writer.putByte(purge.scope().code() | CLEARS_DEDUP_IDS);
+            case QueueOperation.Publish publish -> publish.messages().forEach(message -> putMessage(writer, message));
+            case QueueOperation.Receive receive ->
+                writer.putByte(receive.noAck() ? 1 : 0)
+                        .putInt(receive.messagesMax())
+                        .putLong(receive.leaseMillis())
+                        .putBytes(receive.consumer());
+            case QueueOperation.Ack ack -> putReceipts(writer, ack.receipts());
+            case QueueOperation.Nack nack ->
+                putReceipts(writer.putLong(nack.delayMillis()).putBytes(nack.error()), nack.receipts());
+            case QueueOperation.Reject reject -> putReceipts(writer.putBytes(reject.error()), reject.receipts());
+            case QueueOperation.Extend extend -> putReceipts(writer.putLong(extend.leaseMillis()), extend.receipts());
+            case QueueOperation.Redrive redrive -> redrive.ids().forEach(id -> writer.putLong(id | WITHOUT_TTL));
+            case QueueOperation.BeginRedrive begin ->
+                writer.putByte(begin.reason() | REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL)
+                        .putBytes(begin.error())
+                        .putLong(begin.deadLetteredFrom())
+                        .putLong(begin.deadLetteredBefore())
+                        .putLong(begin.messagesMax())
+                        .putInt(begin.perSecond());
+            case QueueOperation.Remove remove -> {
+                writer.putByte((remove.onlyDead() ? 1 : 0) | CLEARS_DEDUP_IDS);
+                remove.ids().forEach(writer::putLong);
+            }
+            case QueueOperation.Delete ignored -> {}
+            case QueueOperation.EndRedrive ignored -> {}
+        }
+        var _ = writer.end();
+        return writer.copyTo(target);
+    }
+
+    private static byte type(QueueOperation operation) {
+        return switch (operation) {
+            case QueueOperation.Configure ignored -> OperationType.QUEUE_CONFIGURE;
+            case QueueOperation.Delete ignored -> OperationType.QUEUE_DELETE;
+            case QueueOperation.Purge ignored -> OperationType.QUEUE_PURGE;
+            case QueueOperation.Publish ignored -> OperationType.QUEUE_PUBLISH;
+            case QueueOperation.Receive ignored -> OperationType.QUEUE_RECEIVE;
+            case QueueOperation.Ack ignored -> OperationType.QUEUE_ACK;
+            case QueueOperation.Nack ignored -> OperationType.QUEUE_NACK;
+            case QueueOperation.Reject ignored -> OperationType.QUEUE_REJECT;
+            case QueueOperation.Extend ignored -> OperationType.QUEUE_EXTEND;
+            case QueueOperation.Redrive ignored -> OperationType.QUEUE_REDRIVE;
+            case QueueOperation.BeginRedrive ignored -> OperationType.QUEUE_BEGIN_REDRIVE;
+            case QueueOperation.EndRedrive ignored -> OperationType.QUEUE_END_REDRIVE;
+            case QueueOperation.Remove ignored -> OperationType.QUEUE_REMOVE;
+        };
+    }
+
+    private static void putReceipts(OperationWriter writer, List<Receipt> receipts) {
+        receipts.forEach(receipt -> writer.putLong(receipt.id()).putInt(receipt.delivery()));
+    }
+
+    private static void putMessage(OperationWriter writer, Message message) {
+        int flags = DROPS_BY_ID
+                | (message.priority() >= 0 ? HAS_PRIORITY : 0)
+                | (message.delayMillis() != 0 ? HAS_DELAY : 0)
+                | (message.ttlMillis() != 0 ? HAS_TTL : 0)
+                | (message.maxDeliveries() != 0 ? HAS_MAX_DELIVERIES : 0)
+                | (message.dedupId().length() > 0 ? HAS_DEDUP_ID : 0)
+                | (message.orderingKey().length() > 0 ? HAS_ORDERING_KEY : 0)
+                | (message.headers().isEmpty() ? 0 : HAS_HEADERS);
+        writer.putByte(flags);
+        if ((flags & HAS_PRIORITY) != 0) {
+            writer.putByte(message.priority());
+        }
+        if ((flags & HAS_DELAY) != 0) {
+            writer.putLong(message.delayMillis());
+        }
+        if ((flags & HAS_TTL) != 0) {
+            writer.putLong(message.ttlMillis());
+        }
+        if ((flags & HAS_MAX_DELIVERIES) != 0) {
+            writer.putInt(message.maxDeliveries());
+        }
+        if ((flags & HAS_DEDUP_ID) != 0) {
+            writer.putBytes(message.dedupId());
+        }
+        if ((flags & HAS_ORDERING_KEY) != 0) {
+            writer.putBytes(message.orderingKey());
+        }
+        if ((flags & HAS_HEADERS) != 0) {
+            putHeaders(writer, message.headers());
+        }
+        writer.putBytes(message.payload());
+    }
+
+    private static void putHeaders(OperationWriter writer, List<Header> headers) {
+        long lengthPosition = writer.position();
+        writer.putInt(0);
+        for (Header header : headers) {
+            writer.putShortBytes(header.name()).putShortBytes(header.value());
+        }
+        writer.patchInt(lengthPosition, (int) (writer.position() - lengthPosition - 4));
+    }
+
+    /** Reads a well-formed operation on a queue. */
+    static QueueOperation decode(long operation) {
+        Bytes queue = Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().wrap(operation);
+        return switch (EncodedOperation.type(operation)) {
+            case OperationType.QUEUE_CONFIGURE ->
+                new QueueOperation.Configure(queue, ConfigureMode.ofCode(body.getByte()), readSettings(body));
+            case OperationType.QUEUE_DELETE -> new QueueOperation.Delete(queue);
+            case OperationType.QUEUE_PURGE -> new QueueOperation.Purge(queue, PurgeScope.ofCode(body.getByte()));
+            case OperationType.QUEUE_PUBLISH -> new QueueOperation.Publish(queue, readMessages(body));
+            case OperationType.QUEUE_RECEIVE -> {
+                boolean noAck = body.getByte() != 0;
+                int messagesMax = body.getInt();
+                long lease = body.getLong();
+                yield new QueueOperation.Receive(queue, readBytes(body), messagesMax, lease, noAck);
+            }
+            case OperationType.QUEUE_ACK -> new QueueOperation.Ack(queue, readReceipts(body));
+            case OperationType.QUEUE_NACK ->
+                new QueueOperation.Nack(queue, body.getLong(), readBytes(body), readReceipts(body));
+            case OperationType.QUEUE_REJECT -> new QueueOperation.Reject(queue, readBytes(body), readReceipts(body));
+            case OperationType.QUEUE_EXTEND -> new QueueOperation.Extend(queue, body.getLong(), readReceipts(body));
+            case OperationType.QUEUE_REDRIVE -> new QueueOperation.Redrive(queue, readIds(body));
+            // The fields are the reason, the error substring, the start and end of the dead-lettering time range, the
+            // message limit and the rate per second.
+            case OperationType.QUEUE_BEGIN_REDRIVE ->
+                new QueueOperation.BeginRedrive(
+                        queue,
+                        body.getByte() & ~(REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL),
+                        readBytes(body),
+                        body.getLong(),
+                        body.getLong(),
+                        body.getLong(),
+                        body.getInt());
+            case OperationType.QUEUE_END_REDRIVE -> new QueueOperation.EndRedrive(queue);
+            case OperationType.QUEUE_REMOVE ->
+                new QueueOperation.Remove(queue, (body.getByte() & 1) != 0, readIds(body));
+            default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
+        };
+    }
+
+    private static Map<QueueSetting, Long> readSettings(OperationBodyReader body) {
+        Map<QueueSetting, Long> settings = new LinkedHashMap<>();
+        while (body.hasMore()) {
+            QueueSetting setting = QueueSetting.ofCode(body.getByte());
+            if (setting == null) {
+                throw new IllegalStateException("a body has an unknown setting");
+            }
+            settings.put(setting, body.getLong());
+        }
+        return settings;
+    }
+
+    /** Counts the messages of the well-formed QUEUE_PUBLISH at this native address. */
+    public static int messageCount(long operationAddress) {
+        long at = EncodedOperation.valueAddress(operationAddress);
+        long end = at + EncodedOperation.valueLength(operationAddress);
+        int count = 0;
+        while (at < end) {
+            int flags = RawMemory.getUnsignedByte(at);
+            at += 1
+                    + ((flags & HAS_PRIORITY) != 0 ? 1 : 0)
+                    + ((flags & HAS_DELAY) != 0 ? 8 : 0)
+                    + ((flags & HAS_TTL) != 0 ? 8 : 0)
+                    + ((flags & HAS_MAX_DELIVERIES) != 0 ? 4 : 0);
+            int lengthPrefixedFields = 1 + Integer.bitCount(flags & (HAS_DEDUP_ID | HAS_ORDERING_KEY | HAS_HEADERS));
+            for (int i = 0; i < lengthPrefixedFields; i++) {
+                at += 4L + RawMemory.getInt(at);
+            }
+            count++;
+        }
+        return count;
+    }
+
+    private static List<Message> readMessages(OperationBodyReader body) {
+        List<Message> messages = new ArrayList<>();
+        while (body.hasMore()) {
+            int flags = body.getByte();
+            int priority = (flags & HAS_PRIORITY) != 0 ? body.getByte() : -1;
+            long delay = (flags & HAS_DELAY) != 0 ? body.getLong() : 0;
+            long ttl = (flags & HAS_TTL) != 0 ? body.getLong() : 0;
+            int maxDeliveries = (flags & HAS_MAX_DELIVERIES) != 0 ? body.getInt() : 0;
+            Bytes dedupId = (flags & HAS_DEDUP_ID) != 0 ? readBytes(body) : Bytes.EMPTY;
+            Bytes orderingKey = (flags & HAS_ORDERING_KEY) != 0 ? readBytes(body) : Bytes.EMPTY;
+            List<Header> headers = (flags & HAS_HEADERS) != 0 ? readHeaders(body) : List.of();
+            messages.add(
+                    new Message(readBytes(body), priority, delay, ttl, maxDeliveries, dedupId, orderingKey, headers));
+        }
+        return messages;
+    }
+
+    private static List<Header> readHeaders(OperationBodyReader body) {
+        long address = body.nextBytesAddress();
+        OperationBodyReader reader = new OperationBodyReader().wrap(address, body.lastBytesLength());
+        List<Header> headers = new ArrayList<>();
+        while (reader.hasMore()) {
+            headers.add(new Header(readShortBytes(reader), readShortBytes(reader)));
+        }
+        return headers;
+    }
+
+    private static List<Receipt> readReceipts(OperationBodyReader body) {
+        List<Receipt> receipts = new ArrayList<>();
+        while (body.hasMore()) {
+            receipts.add(new Receipt(body.getLong(), body.getInt()));
+        }
+        return receipts;
+    }
+
+    private static List<Long> readIds(OperationBodyReader body) {
+        List<Long> ids = new ArrayList<>();
+        while (body.hasMore()) {
+            ids.add(body.getLong() & ~WITHOUT_TTL);
+        }
+        return ids;
+    }
+
+    private static Bytes readBytes(OperationBodyReader body) {
+        return Bytes.of(body.getByteArray());
+    }
+
+    private static Bytes readShortBytes(OperationBodyReader body) {
+        long address = body.nextShortBytesAddress();
+        return Bytes.of(RawMemory.toArray(address, body.lastBytesLength()));
+    }
+}
