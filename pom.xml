@@ -76,6 +76,7 @@
     <version.errorprone>2.50.0</version.errorprone>
     <version.hdrhistogram>2.2.2</version.hdrhistogram>
     <version.jackson>2.22.4</version.jackson>
+    <version.jackson3>3.2.4</version.jackson3>
     <version.luajava>4.0.2</version.luajava>
     <version.jedis>6.0.0</version.jedis>
     <version.jline>3.30.6</version.jline>

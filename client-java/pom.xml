@@ -12,6 +12,12 @@
   <name>Synap client</name>
   <description>SynapClient: everything a Synap server does, from Java, over one WebSocket or in-process.</description>
 
+  <properties>
+    <!-- It runs in the services of others. -->
+    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>
@@ -21,6 +27,12 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>${version.jackson3}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -150,7 +150,7 @@ public final class ClientOptions {
         return key;
     }
 
-    /** Runs subscribers and handlers. The client does not shut it down. Default: virtual threads. */
+    /** Runs subscribers and handlers. The client does not shut it down. Default: virtual threads, or a cached thread pool before Java 21. */
     public ClientOptions executor(Executor callbackExecutor) {
         executor = Objects.requireNonNull(callbackExecutor, "executor");
         return this;

@@ -1,5 +1,6 @@
 package io.synap.client;
 
+import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.change.Changes;
 import io.synap.client.codec.Codec;
 import io.synap.client.collection.Bitmaps;
@@ -226,14 +227,14 @@ public final class SynapClient implements AutoCloseable {
      * nevertheless is dropped with a warning.
      */
     public CompletionStage<Value> command(String name, Arguments arguments) {
-        if (!(arguments.get("wait_ms") instanceof Value.Whole(long millis) && millis > 0)) {
+        if (!(arguments.get("wait_ms") instanceof Value.Whole millis && millis.value() > 0)) {
             return caller.call(Command.once(name), arguments);
         }
-        Duration wait = Duration.ofMillis(Math.min(millis, WAIT_MILLIS_MAX));
+        Duration wait = Duration.ofMillis(Math.min(millis.value(), WAIT_MILLIS_MAX));
         // take() sends a long-polling call and adds the wait to the deadline, so the wait is subtracted here. Its last
         // argument would restore the items of a late result; throwing there logs the warning.
         Caller adjustedCaller = caller.within(caller.deadline().minus(wait));
-        return adjustedCaller.take(Command.once(name), arguments, wait, WireValue::tree, _ -> {
+        return adjustedCaller.take(Command.once(name), arguments, wait, WireValue::tree, ignored -> {
             throw new IllegalStateException("the client cannot undo a command that it does not know");
         });
     }
@@ -262,10 +263,14 @@ public final class SynapClient implements AutoCloseable {
     /**
      * Accepts no more calls, waits until earlier calls are sent and answered, and closes the connection. Calls that are
      * not answered within {@link ClientOptions#closeMax} fail with CLIENT_CLOSED, as do calls that wait at the server
-     * for data. All subscriptions end.
+     * for data. All subscriptions and workers end, and no longer keep the JVM alive.
      */
     @Override
     public void close() {
-        caller.transport().close();
+        try {
+            caller.transport().close();
+        } finally {
+            JvmKeepAlive.releaseAll(caller.transport());
+        }
     }
 }

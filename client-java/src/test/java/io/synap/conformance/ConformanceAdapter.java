@@ -42,7 +42,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the requests of the conformance suite, each on a virtual thread. With the argument {@code blocking}, a cancel
+ * Executes the requests of the conformance suite, each on its own thread. With the argument {@code blocking}, a cancel
  * interrupts that thread; otherwise it cancels the future. Thread-safe.
  */
 public final class ConformanceAdapter {
@@ -68,7 +68,9 @@ public final class ConformanceAdapter {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             JsonNode request = JSON.readTree(line);
-            var _ = Thread.startVirtualThread(() -> adapter.reply(request));
+            Thread thread = new Thread(() -> adapter.reply(request));
+            thread.setDaemon(true);
+            thread.start();
         }
     }
 
@@ -79,22 +81,24 @@ public final class ConformanceAdapter {
         } catch (RuntimeException e) {
             reply.put("error", code(e));
         }
-        var _ = Thread.interrupted();
+        Thread.interrupted();
         write(reply);
     }
 
     private static String code(Throwable failure) {
-        return switch (Caller.cause(failure)) {
-            case CancellationException _ -> "CANCELLED";
-            case SynapClientException known -> known.is(ClientFault.INTERRUPTED) ? "CANCELLED" : known.code();
-            case IllegalArgumentException _ -> "REFUSED";
-            case Throwable other -> other.toString();
-        };
+        Throwable cause = Caller.cause(failure);
+        if (cause instanceof CancellationException) {
+            return "CANCELLED";
+        }
+        if (cause instanceof SynapClientException known) {
+            return known.is(ClientFault.INTERRUPTED) ? "CANCELLED" : known.code();
+        }
+        return cause instanceof IllegalArgumentException ? "REFUSED" : cause.toString();
     }
 
     private static synchronized void write(ObjectNode message) {
         try {
-            IO.println(JSON.writeValueAsString(message));
+            System.out.println(JSON.writeValueAsString(message));
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
@@ -132,7 +136,7 @@ public final class ConformanceAdapter {
                 .observer(new CallObserver() {
                     @Override
                     public Ending began(Command command) {
-                        return _ -> {};
+                        return ignored -> {};
                     }
 
                     @Override
@@ -225,13 +229,13 @@ public final class ConformanceAdapter {
             Runnable cancel = blocking
                     ? Thread.currentThread()::interrupt
                     : () -> stage.toCompletableFuture().cancel(false);
-            var _ = cancelOf(request.path("id").asInt()).thenRun(cancel);
+            var unused = cancelOf(request.path("id").asInt()).thenRun(cancel);
         }
         return blocking ? Caller.await(stage) : stage.toCompletableFuture().join();
     }
 
     private CompletableFuture<Boolean> cancelOf(int request) {
-        return cancels.computeIfAbsent(request, _ -> new CompletableFuture<>());
+        return cancels.computeIfAbsent(request, ignored -> new CompletableFuture<>());
     }
 
     private static Arguments arguments(JsonNode members) {
@@ -254,7 +258,7 @@ public final class ConformanceAdapter {
             String value = text.apply(item);
             write(value == null ? event(id).put("gap", true) : event(id).put("value", value));
         });
-        var _ = listening.ended().whenComplete((_, failure) -> {
+        var unused = listening.ended().whenComplete((done, failure) -> {
             if (failure != null) {
                 write(event(id).put("error", code(failure)));
             }

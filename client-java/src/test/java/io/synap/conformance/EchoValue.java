@@ -58,17 +58,18 @@ record EchoValue<T>(T value, Codec<T> codec) {
     @SuppressWarnings("NullAway")
     static EchoValue<?> of(JsonNode tagged) {
         Object value = valueOf(tagged);
-        return switch (value) {
-            case String text -> new EchoValue<>(text, Codec.text());
-            case byte[] bytes -> new EchoValue<>(bytes, Codec.bytes());
-            case null, default ->
-                new EchoValue<>(value, JsonCodec.of(new TypeReference<Object>() {
-                    @Override
-                    public Type getType() {
-                        return typeOf(value);
-                    }
-                }));
-        };
+        if (value instanceof String text) {
+            return new EchoValue<>(text, Codec.text());
+        }
+        if (value instanceof byte[] bytes) {
+            return new EchoValue<>(bytes, Codec.bytes());
+        }
+        return new EchoValue<>(value, JsonCodec.of(new TypeReference<Object>() {
+            @Override
+            public Type getType() {
+                return typeOf(value);
+            }
+        }));
     }
 
     private static @Nullable Object valueOf(JsonNode tagged) {
@@ -97,19 +98,24 @@ record EchoValue<T>(T value, Codec<T> codec) {
 
     /** The type that a program would declare, because Java's codecs read by type. */
     private static JavaType typeOf(@Nullable Object value) {
-        return switch (value) {
-            case null -> TYPES.constructType(Object.class);
-            case List<?> list -> TYPES.constructCollectionType(List.class, commonType(list));
-            case Set<?> set -> TYPES.constructCollectionType(Set.class, commonType(set));
-            case Map<?, ?> map -> TYPES.constructMapType(Map.class, commonType(map.keySet()), commonType(map.values()));
-            case ByteBuffer _ -> TYPES.constructType(ByteBuffer.class);
-            default -> TYPES.constructType(value.getClass());
-        };
+        if (value == null) {
+            return TYPES.constructType(Object.class);
+        }
+        if (value instanceof List<?> list) {
+            return TYPES.constructCollectionType(List.class, commonType(list));
+        }
+        if (value instanceof Set<?> set) {
+            return TYPES.constructCollectionType(Set.class, commonType(set));
+        }
+        if (value instanceof Map<?, ?> map) {
+            return TYPES.constructMapType(Map.class, commonType(map.keySet()), commonType(map.values()));
+        }
+        return TYPES.constructType(value instanceof ByteBuffer ? ByteBuffer.class : value.getClass());
     }
 
     private static JavaType commonType(Collection<?> values) {
         List<JavaType> types = values.stream().map(EchoValue::typeOf).distinct().toList();
-        return types.size() == 1 ? types.getFirst() : typeOf(null);
+        return types.size() == 1 ? types.get(0) : typeOf(null);
     }
 
     /** @param opened gets a permit when a subscription is open */
@@ -123,7 +129,7 @@ record EchoValue<T>(T value, Codec<T> codec) {
                 compare(
                         () -> synap.lists(codec).addLast(name, List.of(value)),
                         () -> Caller.await(synap.lists(codec).removeFirst(name, 1))
-                                .getFirst());
+                                .get(0));
             case "queue" ->
                 compare(
                         () -> synap.queues(codec).publish(name, value),
@@ -150,7 +156,7 @@ record EchoValue<T>(T value, Codec<T> codec) {
 
     private String compare(Supplier<CompletionStage<?>> write, Supplier<T> read) {
         try {
-            var _ = Caller.await(write.get());
+            var unused = Caller.await(write.get());
         } catch (IllegalArgumentException | InvalidRequestException e) {
             return "refused";
         } catch (NullPointerException e) {

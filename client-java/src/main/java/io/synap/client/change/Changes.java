@@ -16,8 +16,8 @@ import java.util.concurrent.Flow;
  *
  * {@snippet :
  * var listening = Live.forEach(client.changes().follow(ChangeOptions.all().families("kv").matching("user:*")), item -> {
- *     if (item instanceof ChangeItem.Changed(var change, var cursor)) {
- *         System.out.println(change.operation() + " " + change.name().orElse(""));
+ *     if (item instanceof ChangeItem.Changed changed) {
+ *         System.out.println(changed.change().operation() + " " + changed.change().name().orElse(""));
  *     }
  * });
  * listening.close();

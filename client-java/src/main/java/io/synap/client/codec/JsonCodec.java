@@ -13,7 +13,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 
 /**
- * Values as JSON documents. It requires Jackson (jackson-databind) on the class path. Immutable and thread-safe.
+ * Values as JSON documents. It requires Jackson 2 (com.fasterxml.jackson.core:jackson-databind), and
+ * {@link Jackson3Codec} requires Jackson 3. Immutable and thread-safe.
  *
  * <p>JSON members that the type does not have are ignored. To change this, pass a configured mapper.
  *
@@ -32,12 +33,6 @@ public final class JsonCodec<T> implements Codec<T> {
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .enable(StreamWriteFeature.STRICT_DUPLICATE_DETECTION)
             .build();
-
-    /**
-     * Jackson's smallest default read limit, the length of a number. Jackson can write larger values that it then
-     * cannot read.
-     */
-    private static final int ALWAYS_READABLE_BYTES_MAX = 1000;
 
     private final JavaType type;
     private final ObjectWriter writer;
@@ -74,10 +69,10 @@ public final class JsonCodec<T> implements Codec<T> {
     public byte[] encode(T value) {
         try {
             byte[] json = writer.writeValueAsBytes(value);
-            if (mayBeUnreadable(json)) {
+            if (JsonReadLimits.mayBeUnreadable(json)) {
                 try (JsonParser parser = reader.createParser(json)) {
-                    var _ = parser.nextToken();
-                    var _ = parser.skipChildren();
+                    parser.nextToken();
+                    parser.skipChildren();
                 }
             }
             return json;
@@ -87,18 +82,6 @@ public final class JsonCodec<T> implements Codec<T> {
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
-    }
-
-    /**
-     * Whether the JSON needs a trial parse: it may exceed a read limit, or contain an escaped unpaired surrogate in a
-     * field name, which Jackson writes but cannot read.
-     */
-    private static boolean mayBeUnreadable(byte[] json) {
-        boolean suspect = json.length > ALWAYS_READABLE_BYTES_MAX;
-        for (int i = 0; i < json.length && !suspect; i++) {
-            suspect = json[i] == '\\';
-        }
-        return suspect;
     }
 
     @Override

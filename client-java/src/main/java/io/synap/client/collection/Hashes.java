@@ -103,7 +103,7 @@ public final class Hashes<V> {
                 CollectionCommandSender.keyArguments(key)
                         .texts("fields", List.of(field))
                         .integer("ttl_ms", ttl.toMillis()),
-                result -> result.get("results").elements().getFirst().integer() > 0);
+                result -> result.get("results").elements().get(0).integer() > 0);
     }
 
     public CompletionStage<Long> size(String key) {

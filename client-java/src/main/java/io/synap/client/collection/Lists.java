@@ -7,7 +7,9 @@ import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -67,11 +69,11 @@ public final class Lists<V> {
     }
 
     private Call.Undo<Value> restoreWith(Command push, String key) {
-        return lateResult -> commandSender.restore(
-                push,
-                key,
-                "values",
-                CollectionCommandSender.poppedItems(lateResult).reversed());
+        return lateResult -> {
+            List<byte[]> items = new ArrayList<>(CollectionCommandSender.poppedItems(lateResult));
+            Collections.reverse(items);
+            return commandSender.restore(push, key, "values", items);
+        };
     }
 
     /**

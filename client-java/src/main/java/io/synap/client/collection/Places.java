@@ -49,7 +49,7 @@ public final class Places<V> {
                 GEOPOS,
                 CollectionCommandSender.keyArguments(key).bytesList("members", List.of(commandSender.encode(member))),
                 result -> {
-                    Value point = result.get("coordinates").elements().getFirst();
+                    Value point = result.get("coordinates").elements().get(0);
                     return point.isNull() ? Optional.empty() : Optional.of(positionOf(point));
                 });
     }

@@ -114,13 +114,16 @@ public abstract sealed class SynapClientException extends RuntimeException
 
     /** The class of the error, as in {@link ErrorCode}. */
     public ErrorCode.Kind kind() {
-        return switch (this) {
-            case InvalidRequestException _ -> ErrorCode.Kind.INVALID;
-            case RejectedException _ -> ErrorCode.Kind.REJECTED;
-            case UnavailableException _ -> ErrorCode.Kind.UNAVAILABLE;
-            case IndeterminateException _ -> ErrorCode.Kind.INDETERMINATE;
-            case ServerFaultException _ -> ErrorCode.Kind.FAULT;
-        };
+        if (this instanceof InvalidRequestException) {
+            return ErrorCode.Kind.INVALID;
+        }
+        if (this instanceof RejectedException) {
+            return ErrorCode.Kind.REJECTED;
+        }
+        if (this instanceof UnavailableException) {
+            return ErrorCode.Kind.UNAVAILABLE;
+        }
+        return this instanceof IndeterminateException ? ErrorCode.Kind.INDETERMINATE : ErrorCode.Kind.FAULT;
     }
 
     private static SynapClientException of(

@@ -50,7 +50,7 @@ final class ClientKvBatchRequests<V> {
                     .toCompletableFuture());
         }
         if (futures.size() == 1) {
-            return futures.getFirst();
+            return futures.get(0);
         }
         return allOf(futures).thenApply(done -> {
             Map<String, V> valuesByKey = new LinkedHashMap<>();
@@ -79,7 +79,7 @@ final class ClientKvBatchRequests<V> {
      */
     private static CompletableFuture<Void> allOf(List<? extends CompletableFuture<?>> futures) {
         CompletableFuture<Void> all = new CompletableFuture<>();
-        var _ = CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+        var unused = CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
                 .whenComplete((done, failed) -> {
                     if (failed == null) {
                         all.complete(null);
@@ -150,7 +150,7 @@ final class ClientKvBatchRequests<V> {
     /** Recovers from the expected error with a fallback result. */
     private static <T> CompletionStage<T> recover(T fallback, ErrorCode expected, CompletionStage<T> call) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        var _ = call.whenComplete((response, failed) -> {
+        var unused = call.whenComplete((response, failed) -> {
             if (failed == null) {
                 result.complete(response);
             } else if (Caller.cause(failed) instanceof SynapClientException clientError && clientError.is(expected)) {

@@ -9,12 +9,14 @@ import java.util.Optional;
  * {@snippet :
  * Map<String, String> copy = new ConcurrentHashMap<>();
  * Consumer<KeyEvent<String>> told = event -> {
- *     switch (event) {
- *         case KeyEvent.Written<String> written -> copy.put(written.key(), written.value());
- *         case KeyEvent.Unseen<String> unseen -> copy.remove(unseen.key());
- *         case KeyEvent.Removed<String> removed -> copy.remove(removed.key());
- *         case KeyEvent.Flushed<String> flushed -> copy.clear();
- *         case KeyEvent.Missed<String> missed -> copy.clear();
+ *     if (event instanceof KeyEvent.Written<String> written) {
+ *         copy.put(written.key(), written.value());
+ *     } else if (event instanceof KeyEvent.Unseen<String> unseen) {
+ *         copy.remove(unseen.key());
+ *     } else if (event instanceof KeyEvent.Removed<String> removed) {
+ *         copy.remove(removed.key());
+ *     } else {
+ *         copy.clear(); // Flushed or Missed
  *     }
  * };
  * }

@@ -1,6 +1,7 @@
 package io.synap.client.live;
 
 import io.synap.client.callback.Guard;
+import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
@@ -32,9 +33,25 @@ public final class Live {
 
     /**
      * Calls a consumer for each item, one after another, until the subscription is closed or ends. If the consumer
-     * throws an exception, it is logged and the subscription ends.
+     * throws an exception, it is logged and the subscription ends. It keeps the JVM alive until it ends or its
+     * client is closed.
      */
     public static <T> Listening forEach(Flow.Publisher<T> publisher, Consumer<? super T> consumer) {
+        Each<T> each = subscribe(publisher, consumer);
+        if (publisher instanceof LivePublisher<T> live) {
+            JvmKeepAlive.hold(live.transport(), each.ended);
+        } else if (publisher instanceof PullPublisher<T> pull) {
+            JvmKeepAlive.hold(pull.owner(), each.ended);
+        }
+        return each;
+    }
+
+    /** Like {@link #forEach}, but the JVM may exit while the subscription is open, as suits the invalidation of a cache. */
+    public static <T> Listening forEachInBackground(Flow.Publisher<T> publisher, Consumer<? super T> consumer) {
+        return subscribe(publisher, consumer);
+    }
+
+    private static <T> Each<T> subscribe(Flow.Publisher<T> publisher, Consumer<? super T> consumer) {
         Each<T> each = new Each<>(Objects.requireNonNull(consumer, "consumer"));
         publisher.subscribe(each);
         return each;

@@ -146,7 +146,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
 
     private static void close(@Nullable Feed feedToClose) {
         if (feedToClose != null) {
-            var _ = feedToClose.close();
+            var unused = feedToClose.close();
         }
     }
 
@@ -350,15 +350,16 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     /** Delivers a signal. Returns false if it was terminal or the subscriber threw an exception. */
     private boolean deliver(Step<T> signal) {
         try {
-            switch (signal) {
-                case Step.Give<T>(var to, var bufferedItem) -> {
-                    to.onNext(bufferedItem.item());
-                    finishItem();
-                    replenishCredit(bufferedItem.credit());
-                    return true;
-                }
-                case Step.Complete<T>(var to) -> to.onComplete();
-                case Step.Fail<T>(var to, var failure) -> to.onError(failure);
+            if (signal instanceof Step.Give<T> give) {
+                give.to().onNext(give.waited().item());
+                finishItem();
+                replenishCredit(give.waited().credit());
+                return true;
+            }
+            if (signal instanceof Step.Fail<T> fail) {
+                fail.to().onError(fail.reason());
+            } else {
+                ((Step.Complete<T>) signal).to().onComplete();
             }
         } catch (Throwable e) {
             onSubscriberFailure("its subscriber", e);

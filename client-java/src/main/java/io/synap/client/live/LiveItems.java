@@ -1,5 +1,6 @@
 package io.synap.client.live;
 
+import io.synap.client.callback.MonitorCondition;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import java.time.Duration;
@@ -8,7 +9,6 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.Flow;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
     private final int prefetch;
+    private final MonitorCondition stateChanged = new MonitorCondition(this);
 
     // Guarded by this.
     private final ArrayDeque<T> waiting = new ArrayDeque<>();
@@ -36,7 +37,8 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
      */
     @Override
     public boolean hasNext() {
-        return await(Long.MAX_VALUE);
+        await(Long.MAX_VALUE);
+        return hasItemOrThrow();
     }
 
     /**
@@ -58,8 +60,9 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
         Optional<T> item;
         Flow.Subscription open;
         int additionalDemand = 0;
+        await(nanos);
         synchronized (this) {
-            item = await(nanos) ? Optional.of(waiting.remove()) : Optional.empty();
+            item = hasItemOrThrow() ? Optional.of(waiting.remove()) : Optional.empty();
             open = subscription;
             int missing = prefetch - outstandingDemand - waiting.size();
             if (open != null && !terminated && missing >= Math.max(1, prefetch / 2)) {
@@ -73,18 +76,16 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
         return item;
     }
 
-    private synchronized boolean await(long nanos) {
-        long end = System.nanoTime() + nanos;
-        long remainingNanos = nanos;
+    private void await(long nanos) {
         try {
-            while (waiting.isEmpty() && !terminated && remainingNanos > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
-                remainingNanos = nanos == Long.MAX_VALUE ? nanos : end - System.nanoTime();
-            }
+            stateChanged.await(() -> !waiting.isEmpty() || terminated, nanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw SynapClientException.of(ClientFault.INTERRUPTED);
         }
+    }
+
+    private synchronized boolean hasItemOrThrow() {
         Throwable failure = reason;
         if (!waiting.isEmpty() || failure == null) {
             return !waiting.isEmpty();
@@ -100,7 +101,7 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
             terminated = true;
             reason = failure;
         }
-        notifyAll();
+        stateChanged.signalAll();
     }
 
     /** Ends the subscription. Closing it again has no effect. */
@@ -162,7 +163,7 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
         outstandingDemand--;
         if (!closed) {
             waiting.add(item);
-            notifyAll();
+            stateChanged.signalAll();
         }
     }
 }

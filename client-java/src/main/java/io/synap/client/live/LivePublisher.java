@@ -61,6 +61,10 @@ public final class LivePublisher<T> implements Flow.Publisher<T> {
         this.reader = reader;
     }
 
+    Transport transport() {
+        return transport;
+    }
+
     @Override
     public void subscribe(Flow.Subscriber<? super T> subscriber) {
         Objects.requireNonNull(subscriber, "subscriber");

@@ -135,7 +135,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
     }
 
     private static void end(Guard.Action terminalSignal) {
-        var _ = Guard.run("the subscriber of a list", terminalSignal);
+        Guard.run("the subscriber of a list", terminalSignal);
     }
 
     private void fetchNextPage() {
@@ -149,7 +149,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
         } catch (RuntimeException e) {
             pageFuture = CompletableFuture.failedStage(e);
         }
-        var _ = pageFuture.whenComplete(this::onPageFetched);
+        var unused = pageFuture.whenComplete(this::onPageFetched);
     }
 
     private void onPageFetched(PageReader.@Nullable Page<T> fetchedPage, @Nullable Throwable failed) {

@@ -9,6 +9,7 @@ import java.util.concurrent.Flow;
  * unavailable, it retries with exponential backoff.
  */
 public final class PullPublisher<T> implements Flow.Publisher<T> {
+    private final Object owner;
     private final Executor executor;
     private final PullSource<T> source;
     private final int pullMax;
@@ -18,9 +19,19 @@ public final class PullPublisher<T> implements Flow.Publisher<T> {
      * @param pullMax the maximum number of items per request to the source
      */
     public PullPublisher(Executor executor, PullSource<T> source, int pullMax) {
+        this(source, executor, source, pullMax);
+    }
+
+    /** @param owner the client's transport, whose close lets the JVM exit even if a listener hangs */
+    public PullPublisher(Object owner, Executor executor, PullSource<T> source, int pullMax) {
+        this.owner = owner;
         this.executor = executor;
         this.source = source;
         this.pullMax = pullMax;
+    }
+
+    Object owner() {
+        return owner;
     }
 
     @Override

@@ -256,7 +256,7 @@ final class PullSubscription<T> implements RevocableSubscription {
         synchronized (this) {
             inFlightPull = pullFuture;
         }
-        var _ = pullFuture.whenComplete(this::onPullCompleted);
+        var unused = pullFuture.whenComplete(this::onPullCompleted);
         abandonUnwantedPull();
     }
 
@@ -304,7 +304,7 @@ final class PullSubscription<T> implements RevocableSubscription {
                         : cause;
                 pause = 0;
             } else {
-                backoffMillis = Math.clamp(2 * backoffMillis, BACKOFF_MILLIS_MIN, BACKOFF_MILLIS_MAX);
+                backoffMillis = Math.min(Math.max(2 * backoffMillis, BACKOFF_MILLIS_MIN), BACKOFF_MILLIS_MAX);
                 pause = backoffMillis;
             }
         }

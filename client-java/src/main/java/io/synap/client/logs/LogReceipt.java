@@ -20,6 +20,6 @@ public record LogReceipt(long accepted, long rejected, long cut, Map<Long, Strin
                         .collect(Collectors.toUnmodifiableMap(
                                 each -> each.get("index").integer(),
                                 each -> each.get("message").text(),
-                                (first, _) -> first)));
+                                (first, second) -> first)));
     }
 }

@@ -169,7 +169,7 @@ public final class Logs {
     public CompletionStage<Analysis> awaitAnalysis(String project, String id, Duration wait) {
         CompletableFuture<Void> analysisEnded = new CompletableFuture<>();
         Arguments selector = projectArguments(project).text("analysis_id", id);
-        Listening listening = Live.forEach(
+        Listening listening = Live.forEachInBackground(
                 new LivePublisher<>(
                         caller.transport(),
                         executor,
@@ -182,18 +182,18 @@ public final class Logs {
                         analysisEnded.complete(null);
                     }
                 });
-        var _ = listening.ended().exceptionally(failure -> {
+        var unused = listening.ended().exceptionally(failure -> {
             analysisEnded.completeExceptionally(Caller.cause(failure));
             return null;
         });
         return analysisEnded
                 .orTimeout(wait.toMillis(), TimeUnit.MILLISECONDS)
-                .whenComplete((_, _) -> listening.close())
+                .whenComplete((done, failure) -> listening.close())
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(
                         Caller.cause(failure) instanceof TimeoutException
                                 ? SynapClientException.of(ClientFault.DEADLINE_PASSED)
                                 : failure))
-                .thenCompose(_ -> analysis(project, id));
+                .thenCompose(ignored -> analysis(project, id));
     }
 
     /** Lists analyses, newest first, without their results. */
@@ -320,7 +320,7 @@ public final class Logs {
     }
 
     private CompletionStage<Void> callIgnoringResult(Command command, Arguments arguments) {
-        return caller.call(command, arguments).thenAccept(_ -> {});
+        return caller.call(command, arguments).thenAccept(ignored -> {});
     }
 
     private CompletionStage<Explanation> callModel(Command command, Arguments arguments) {

@@ -43,7 +43,7 @@ public final class Presence {
 
     /** Joins the room as this member, until the returned object is closed. */
     public Listening join(String room, String member) {
-        return Live.forEach(join(room, member, Optional.empty(), /* watch= */ false), item -> {});
+        return Live.forEachInBackground(join(room, member, Optional.empty(), /* watch= */ false), item -> {});
     }
 
     /**
@@ -52,7 +52,7 @@ public final class Presence {
      * @param info a JSON document of at most 1 KB
      */
     public Listening join(String room, String member, String info) {
-        return Live.forEach(join(room, member, Optional.of(info), /* watch= */ false), item -> {});
+        return Live.forEachInBackground(join(room, member, Optional.of(info), /* watch= */ false), item -> {});
     }
 
     /** Joins the room as this member while subscribed, and publishes the members that join and leave. */

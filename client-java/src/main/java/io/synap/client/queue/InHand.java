@@ -1,5 +1,6 @@
 package io.synap.client.queue;
 
+import io.synap.client.callback.MonitorCondition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,6 +26,7 @@ final class InHand<T> {
     private static final int PROCESSED_UNACKED_MAX = 10_000;
 
     private final long leaseMaxNanos;
+    private final MonitorCondition stateChanged = new MonitorCondition(this);
 
     // The tracked messages by ID. A message goes from WAITING (for a handler) through RUNNING and DONE (ack pending) to
     // OVER (removed or replaced). All mutable state, including that of the messages, is guarded by this.
@@ -110,10 +112,22 @@ final class InHand<T> {
     /**
      * Waits until the leases are verified, and marks the message as running. Returns false if it must not be processed.
      */
-    synchronized boolean tryStart(Held<T> item) throws InterruptedException {
-        while (hasUnverifiedLeases && !closed && item.state == Held.State.WAITING) {
-            wait();
+    boolean tryStart(Held<T> item) throws InterruptedException {
+        while (true) {
+            synchronized (this) {
+                if (!awaitsVerification(item)) {
+                    return markRunning(item);
+                }
+            }
+            stateChanged.await(() -> !awaitsVerification(item), Long.MAX_VALUE);
         }
+    }
+
+    private boolean awaitsVerification(Held<T> item) {
+        return hasUnverifiedLeases && !closed && item.state == Held.State.WAITING;
+    }
+
+    private boolean markRunning(Held<T> item) {
         if (hasUnverifiedLeases || item.leaseLost || item.state != Held.State.WAITING) {
             remove(item);
             return false;
@@ -132,7 +146,7 @@ final class InHand<T> {
     /** Removes the message from this worker. */
     synchronized void remove(Held<T> item) {
         item.state = Held.State.OVER;
-        var _ = inFlight.remove(item.delivery.messageId(), item);
+        inFlight.remove(item.delivery.messageId(), item);
     }
 
     synchronized void removeAll(Collection<Held<T>> items) {
@@ -181,7 +195,7 @@ final class InHand<T> {
     /** Unblocks handlers after the leases have been verified with the server. */
     synchronized void markLeasesVerified() {
         hasUnverifiedLeases = false;
-        notifyAll();
+        stateChanged.signalAll();
     }
 
     /**
@@ -242,6 +256,6 @@ final class InHand<T> {
     /** Wakes the handlers that wait for lease verification; they do not start. */
     synchronized void close() {
         closed = true;
-        notifyAll();
+        stateChanged.signalAll();
     }
 }

@@ -81,8 +81,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         this.inFlightTracker = inFlightTracker;
         this.policy = policy;
         this.acks = new Batches<>(BATCH_MESSAGES_MAX, ACK_CALLS_MAX, OwnThreads.BACKGROUND, this::sendAcks);
-        this.nacksAndRejects = new Batches<>(
-                1, FAILURE_CALLS_MAX, OwnThreads.BACKGROUND, failed -> sendNackOrReject(failed.getFirst()));
+        this.nacksAndRejects =
+                new Batches<>(1, FAILURE_CALLS_MAX, OwnThreads.BACKGROUND, failed -> sendNackOrReject(failed.get(0)));
     }
 
     /** The end of a lease that starts now, by {@link System#nanoTime}. */
@@ -94,7 +94,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     @Override
     public void succeeded(List<Held<T>> items) {
         if (items.size() == 1) {
-            Held<T> item = items.getFirst();
+            Held<T> item = items.get(0);
             if (!inFlightTracker.isFinished(item)) {
                 acks.add(new Ack<>(item, inFlightTracker.markProcessed(item)));
             }
@@ -262,7 +262,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     @Override
     public void keep(List<Held<T>> items) {
         long renewBeforeNanos = System.nanoTime() + policy.leaseMillis * NANOS_PER_MILLI / 3 * 2;
-        var _ = extend(inFlightTracker.leasesExpiringBefore(renewBeforeNanos, items));
+        var unused = extend(inFlightTracker.leasesExpiringBefore(renewBeforeNanos, items));
     }
 
     /** Checks after a reconnect which leases are still valid. */
@@ -273,7 +273,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
             return;
         }
         // Processing continues whatever the responses are: at worst an ack is refused.
-        var _ = extend(items).whenComplete((nothing, never) -> inFlightTracker.markLeasesVerified());
+        var unused = extend(items).whenComplete((nothing, never) -> inFlightTracker.markLeasesVerified());
     }
 
     /** Extends leases. Completes when all responses have arrived; never fails. */

@@ -27,7 +27,7 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
     @Override
     public CompletionStage<?> handle(List<Held<T>> items) throws Exception {
         if (items.size() == 1) {
-            return handle(items.getFirst());
+            return handle(items.get(0));
         }
         List<Delivery<T>> ready = new ArrayList<>(items.size());
         for (Held<T> item : items) {
@@ -44,13 +44,13 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
             return SKIPPED;
         }
         // Decodes the payload up front, so that a codec error is thrown before the handler runs.
-        var _ = item.delivery.payload();
+        item.delivery.payload();
         return handler.handle(List.of(item.delivery));
     }
 
     private boolean isReadable(Held<T> item) {
         try {
-            var _ = item.delivery.payload();
+            item.delivery.payload();
             return true;
         } catch (SynapClientException e) {
             acknowledger.rejectUndecodable(item, e);

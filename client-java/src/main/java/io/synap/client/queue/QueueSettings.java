@@ -215,8 +215,8 @@ public final class QueueSettings {
     static QueueSettings of(Value response) {
         Map<String, Long> numericSettings = new LinkedHashMap<>();
         response.members().forEach((name, value) -> {
-            if (value instanceof Value.Whole(long number)) {
-                numericSettings.put(name, number);
+            if (value instanceof Value.Whole number) {
+                numericSettings.put(name, number.value());
             }
         });
         return new QueueSettings(

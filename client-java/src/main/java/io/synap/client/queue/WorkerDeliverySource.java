@@ -104,7 +104,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
                 shouldClose = terminated;
             }
             if (shouldClose) {
-                var _ = opened.close();
+                var unused = opened.close();
             } else {
                 grantCredit();
             }
@@ -189,7 +189,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
 
         @Override
         public void cancel() {
-            var _ = terminate();
+            var unused = terminate();
         }
 
         @Override
@@ -231,12 +231,13 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             List<Held<T>> items = new ArrayList<>(messages.size());
             for (ReceivedMessage each : messages) {
                 Delivery<T> delivery = new Delivery<>(queue, each, codec);
-                switch (inFlightTracker.register(delivery, acknowledger.nextLeaseDeadlineNanos())) {
-                    case InHand.Arrival.New<T>(Held<T> item) -> items.add(item);
-                    // This is a redelivery of a message that a handler already has.
-                    case InHand.Arrival.AtWork<T> _ -> {}
+                InHand.Arrival<T> arrival = inFlightTracker.register(delivery, acknowledger.nextLeaseDeadlineNanos());
+                // The redelivery of a message that a handler already has needs no action.
+                if (arrival instanceof InHand.Arrival.New<T> first) {
+                    items.add(first.item());
+                } else if (arrival instanceof InHand.Arrival.Handled<T>) {
                     // This is a redelivery of a message that was processed, so only the ack is missing.
-                    case InHand.Arrival.Handled<T> _ -> acknowledger.acknowledge(delivery);
+                    acknowledger.acknowledge(delivery);
                 }
             }
             boolean shouldRelease;
@@ -279,7 +280,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             }
             inFlightTracker.removeAll(undelivered);
             if (currentFeed != null) {
-                var _ = currentFeed.close();
+                var unused = currentFeed.close();
             }
             return true;
         }

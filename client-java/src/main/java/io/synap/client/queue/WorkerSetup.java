@@ -1,5 +1,6 @@
 package io.synap.client.queue;
 
+import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.codec.Codec;
 import io.synap.client.work.GuardedListener;
 import io.synap.client.work.Handler;
@@ -94,14 +95,14 @@ public final class WorkerSetup<T> {
 
     /** After this time in a handler the lease of a message is no longer extended. Default: 1 hour. */
     public WorkerSetup<T> leaseMax(Duration value) {
-        var _ = ClientQueueArgumentChecks.positiveMillis("leaseMax", value);
+        ClientQueueArgumentChecks.positiveMillis("leaseMax", value);
         leaseMax = value;
         return this;
     }
 
     /** The grace period of {@link Worker#close}. Default: 30 seconds. */
     public WorkerSetup<T> grace(Duration period) {
-        var _ = ClientQueueArgumentChecks.notNegative("grace", period);
+        ClientQueueArgumentChecks.notNegative("grace", period);
         grace = period;
         return this;
     }
@@ -152,7 +153,7 @@ public final class WorkerSetup<T> {
     public Worker handleBatch(int max, Duration wait, Handler.OfMany<Delivery<T>> handler) {
         Objects.requireNonNull(handler, "handler");
         ClientQueueArgumentChecks.requireInRange("max", max, 1, ConsumeOptions.PREFETCH_MAX);
-        var _ = ClientQueueArgumentChecks.notNegative("wait", wait);
+        ClientQueueArgumentChecks.notNegative("wait", wait);
         if (prefetch > 0 && prefetch < max) {
             throw new IllegalArgumentException("a prefetch of " + prefetch + " never gives batches of " + max);
         }
@@ -191,6 +192,7 @@ public final class WorkerSetup<T> {
                 options,
                 workerDependencies.executor(),
                 listener);
+        JvmKeepAlive.hold(workerDependencies.caller().transport(), work.ended());
         return new QueueWorker(work, inFlightTracker);
     }
 

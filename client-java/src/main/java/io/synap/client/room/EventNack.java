@@ -38,7 +38,7 @@ public record EventNack(Duration delay, boolean backoff, Optional<String> error)
     }
 
     Arguments addTo(Arguments arguments) {
-        if (delay.isPositive()) {
+        if (delay.compareTo(Duration.ZERO) > 0) {
             arguments.integer("delay_ms", delay.toMillis());
         }
         if (backoff) {

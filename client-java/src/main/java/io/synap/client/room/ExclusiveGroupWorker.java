@@ -1,6 +1,9 @@
 package io.synap.client.room;
 
 import io.synap.client.callback.Guard;
+import io.synap.client.callback.JvmKeepAlive;
+import io.synap.client.callback.MonitorCondition;
+import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.InvalidRequestException;
 import io.synap.client.error.SynapClientException;
@@ -58,6 +61,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     private final LongAdder handledCount = new LongAdder();
     private final LongAdder failedCount = new LongAdder();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final MonitorCondition stateChanged = new MonitorCondition(this);
 
     // Confined to the worker's thread.
     /** The group generation of the current processors; 0 for none. */
@@ -91,7 +95,8 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
 
     static <T> Worker start(OrderedWorkerBuilder<T> options, Handler.OfOne<? super RoomEvent<T>> handler) {
         ExclusiveGroupWorker<T> worker = new ExclusiveGroupWorker<>(options, handler);
-        var _ = Thread.ofVirtual().name("synap-ordered-worker").start(worker::run);
+        OwnThreads.start("synap-ordered-worker", worker::run);
+        JvmKeepAlive.hold(options.groups.caller().transport(), worker.ended);
         return worker;
     }
 
@@ -247,7 +252,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         Set<Integer> unstarted = new HashSet<>(memberAssignment.assignment().partitions());
         synchronized (this) {
             // Called only to remove the processors that have ended.
-            var _ = reapAndCheckStopping();
+            reapAndCheckStopping();
             unstarted.removeAll(processors.keySet());
             unstarted.removeAll(stopping.keySet());
             if (closing || unstarted.isEmpty() || restartNanos - System.nanoTime() > 0) {
@@ -321,7 +326,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                     options.rooms.read(room, ReadOptions.from(From.last()).limit(1)));
             return page.events().isEmpty()
                     ? endOffset
-                    : OptionalLong.of(page.events().getFirst().offset());
+                    : OptionalLong.of(page.events().get(0).offset());
         }
         return options.start.equals(From.next()) ? endOffset : OptionalLong.empty();
     }
@@ -386,25 +391,24 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         ended.complete(null);
     }
 
-    private synchronized void awaitWakeUp(Duration length) {
-        long end = System.nanoTime() + length.toNanos();
-        long remainingNanos = length.toNanos();
+    private void awaitWakeUp(Duration length) {
+        boolean isInterrupted = false;
         try {
-            while (!woken && remainingNanos > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
-                remainingNanos = end - System.nanoTime();
-            }
+            stateChanged.await(() -> woken, length.toNanos());
         } catch (InterruptedException e) {
-            // An interruption is a request to close.
-            closing = true;
+            isInterrupted = true;
         }
-        woken = false;
+        synchronized (this) {
+            // An interruption is a request to close.
+            closing |= isInterrupted;
+            woken = false;
+        }
     }
 
     /** Makes the worker's thread check the state at once. */
     synchronized void wakeUp() {
         woken = true;
-        notifyAll();
+        stateChanged.signalAll();
     }
 
     void acquireHandlerPermit() throws InterruptedException {

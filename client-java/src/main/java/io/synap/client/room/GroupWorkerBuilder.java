@@ -1,5 +1,6 @@
 package io.synap.client.room;
 
+import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.transport.Caller;
 import io.synap.client.work.GuardedListener;
 import io.synap.client.work.Handler;
@@ -128,7 +129,7 @@ public final class GroupWorkerBuilder<T> {
                 .withGrace(grace)
                 .withBeat(lease.dividedBy(3), extendMax);
         options = batch == 1 ? options : options.withBatches(batch, wait);
-        return Work.start(
+        Worker worker = Work.start(
                 group.consume(
                         consumer,
                         Optional.of(lease),
@@ -138,5 +139,7 @@ public final class GroupWorkerBuilder<T> {
                 options,
                 executor,
                 listener);
+        JvmKeepAlive.hold(caller.transport(), worker.ended());
+        return worker;
     }
 }

@@ -135,7 +135,7 @@ final class OffsetCommitter {
             epochsAtSend = Map.copyOf(ownershipEpochs);
         }
         CompletionStage<Void> response = groups.commit(assignment, offsets);
-        var _ = response.whenComplete((done, failure) -> {
+        var unused = response.whenComplete((done, failure) -> {
             OwnThreads.BACKGROUND.execute(() -> onCommitResponse(offsets, epochsAtSend, failure));
         });
     }

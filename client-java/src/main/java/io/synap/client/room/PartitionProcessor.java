@@ -1,5 +1,6 @@
 package io.synap.client.room;
 
+import io.synap.client.callback.MonitorCondition;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.work.Backoff;
 import io.synap.client.work.Handler;
@@ -9,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Flow;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +36,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     private final RoomEventDecoder<T> decoder;
     private final Backoff backoff;
     private final int attemptsMax;
+    private final MonitorCondition stateChanged = new MonitorCondition(this);
 
     // The subscription to the partition's stream (a "room"). This field and all following ones are guarded by this.
     private Flow.@Nullable Subscription subscription;
@@ -91,9 +92,10 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         if (item instanceof RoomItem.Gap<byte[]> || item instanceof RoomItem.NotRecovered<byte[]>) {
             LOG.log(System.Logger.Level.WARNING, "events were removed before they were processed: " + item);
         }
-        if (!(item instanceof RoomItem.Event<byte[]>(var event, var _)) || !tryEnterHandler()) {
+        if (!(item instanceof RoomItem.Event<byte[]> delivered) || !tryEnterHandler()) {
             return;
         }
+        RoomEvent<byte[]> event = delivered.event();
         try {
             if (handleWithRetries(event) && !isAbandoned()) {
                 worker.onEventHandled(partition, event.offset() + 1);
@@ -118,7 +120,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                 return;
             }
             // Clears the interrupt flag, which was meant only for the handler.
-            var _ = Thread.interrupted();
+            Thread.interrupted();
         }
         worker.wakeUp();
     }
@@ -167,7 +169,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                 if (!worker.owns(partition)) {
                     return new NotOwnedException();
                 }
-                var _ = handler.handle(List.of(event));
+                var unused = handler.handle(List.of(event));
             } finally {
                 worker.releaseHandlerPermit();
             }
@@ -179,19 +181,15 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     }
 
     /** Waits for the backoff. Returns false if the processor was stopped. */
-    private synchronized boolean awaitBackoff(Duration length) {
-        long end = System.nanoTime() + length.toNanos();
-        long remainingNanos = length.toNanos();
+    private boolean awaitBackoff(Duration length) {
         try {
-            while (!stopped && remainingNanos > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
-                remainingNanos = end - System.nanoTime();
-            }
+            return !stateChanged.await(() -> stopped, length.toNanos());
         } catch (InterruptedException e) {
             // The backoff ends early if the processor stops.
-            return !stopped;
+            synchronized (this) {
+                return !stopped;
+            }
         }
-        return !stopped;
     }
 
     /**
@@ -257,7 +255,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
             abandoned |= discards;
             graceDeadlineNanos = System.nanoTime() + grace.toNanos();
             currentSubscription = subscription;
-            notifyAll();
+            stateChanged.signalAll();
         }
         if (currentSubscription != null) {
             currentSubscription.cancel();

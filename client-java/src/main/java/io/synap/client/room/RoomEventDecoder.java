@@ -77,9 +77,9 @@ final class RoomEventDecoder<T> {
         if (object.isNull()) {
             return Map.of();
         }
-        if (object instanceof Value.Text(var plainText)) {
+        if (object instanceof Value.Text plainText) {
             // Another client stored plain text instead of an object in this field.
-            return Map.of("", plainText);
+            return Map.of("", plainText.value());
         }
         Map<String, String> texts = new LinkedHashMap<>();
         object.members().forEach((name, value) -> value.textIfAny().ifPresent(text -> texts.put(name, text)));

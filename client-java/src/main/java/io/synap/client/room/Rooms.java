@@ -26,11 +26,12 @@ import java.util.concurrent.Flow;
  * rooms.publish("orders", NewEvent.of("{\"total\":12}").type("placed").key("order-7"));
  *
  * var listening = Live.forEach(rooms.follow("orders", From.first()), item -> {
- *     switch (item) {
- *         case RoomItem.Event<String>(var event, var cursor) -> System.out.println(event.offset() + " " + event.value());
- *         case RoomItem.Gap<String> gap -> System.out.println("missed " + gap.from() + " to " + gap.to());
- *         case RoomItem.NotRecovered<String> lost -> System.out.println("start again at " + lost.offset());
- *         default -> {}
+ *     if (item instanceof RoomItem.Event<String> next) {
+ *         System.out.println(next.event().offset() + " " + next.event().value());
+ *     } else if (item instanceof RoomItem.Gap<String> gap) {
+ *         System.out.println("missed " + gap.from() + " to " + gap.to());
+ *     } else if (item instanceof RoomItem.NotRecovered<String> lost) {
+ *         System.out.println("start again at " + lost.offset());
  *     }
  * });
  * listening.close();
@@ -231,7 +232,7 @@ public final class Rooms<T> {
             arguments.flag("reverse", true);
         }
         Duration wait = options.waitFor();
-        if (wait.isPositive()) {
+        if (wait.compareTo(Duration.ZERO) > 0) {
             arguments.integer("wait_ms", wait.toMillis());
         }
         return caller.call(ClientRoomCommands.READ, arguments, wait, payload -> {

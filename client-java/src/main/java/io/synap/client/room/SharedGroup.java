@@ -166,7 +166,7 @@ public final class SharedGroup<T> {
                         eventDecoder.read(raw.event()), raw.receipt(), raw.deliveryCount(), raw.leaseDeadline()));
             } catch (SynapClientException e) {
                 // If this fails, the event is delivered again and is rejected then.
-                var _ = rejectAll(List.of(raw.receipt()), EventNack.truncate(e.toString()));
+                var unused = rejectAll(List.of(raw.receipt()), EventNack.truncate(e.toString()));
                 onDecodeFailure.rejected(raw, e);
             }
         }
@@ -201,7 +201,7 @@ public final class SharedGroup<T> {
             @Override
             public void unwanted(List<GroupDelivery<T>> items) {
                 // If this fails, other consumers receive the events when their leases end.
-                var _ = releaseAll(receipts(items));
+                var unused = releaseAll(receipts(items));
             }
 
             @Override
@@ -209,7 +209,7 @@ public final class SharedGroup<T> {
                 pull.toCompletableFuture().cancel(false);
             }
         };
-        return new PullPublisher<>(executor, source, PULL_MAX);
+        return new PullPublisher<>(caller.transport(), executor, source, PULL_MAX);
     }
 
     static <T> List<String> receipts(Collection<GroupDelivery<T>> deliveries) {
@@ -268,7 +268,7 @@ public final class SharedGroup<T> {
 
     @SuppressWarnings("NullAway") // Void has no other value.
     private static Void throwIfRefused(WireValue payload) {
-        Settled result = decodeSettleResults(payload).getFirst();
+        Settled result = decodeSettleResults(payload).get(0);
         if (!result.isDone()) {
             throw SynapClientException.ofServer(
                     result.refusal().orElse(""), result.error().orElse(""));

@@ -67,7 +67,7 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
     }
 
     private CompletionStage<?> nack(List<Failed<T>> batch) {
-        Failed<T> failed = batch.getFirst();
+        Failed<T> failed = batch.get(0);
         List<GroupDelivery<T>> items = List.of(failed.delivery());
         String error = EventNack.truncate(failed.reason().toString());
         List<String> receipts = SharedGroup.receipts(items);

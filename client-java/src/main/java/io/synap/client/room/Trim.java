@@ -34,12 +34,18 @@ public sealed interface Trim {
     record BeforeTime(Instant time) implements Trim {}
 
     default Arguments addTo(Arguments arguments) {
-        return switch (this) {
-            case KeepEvents(var count) -> arguments.integer("count", count);
-            case KeepBytes(var bytes) -> arguments.integer("bytes", bytes);
-            case BeforeOffset(var offset) -> arguments.integer("before_offset", offset);
-            case BeforeStreamId(var id) -> arguments.text("before_stream_id", id);
-            case BeforeTime(var time) -> arguments.integer("before_ms", time.toEpochMilli());
-        };
+        if (this instanceof KeepEvents keep) {
+            return arguments.integer("count", keep.count());
+        }
+        if (this instanceof KeepBytes keep) {
+            return arguments.integer("bytes", keep.bytes());
+        }
+        if (this instanceof BeforeOffset before) {
+            return arguments.integer("before_offset", before.offset());
+        }
+        if (this instanceof BeforeStreamId before) {
+            return arguments.text("before_stream_id", before.id());
+        }
+        return arguments.integer("before_ms", ((BeforeTime) this).time().toEpochMilli());
     }
 }

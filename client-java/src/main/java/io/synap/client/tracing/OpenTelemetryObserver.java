@@ -103,7 +103,7 @@ public final class OpenTelemetryObserver implements CallObserver {
                 .setAttribute(MESSAGING_OPERATION, PROCESS)
                 .setAttribute(MESSAGING_DESTINATION, source);
         if (headers.size() == 1) {
-            builder.setParent(extractProducerContext(Context.current(), headers.getFirst()));
+            builder.setParent(extractProducerContext(Context.current(), headers.get(0)));
         } else {
             builder.setAttribute(MESSAGING_COUNT, (long) headers.size());
             // Invalid contexts are not linked.

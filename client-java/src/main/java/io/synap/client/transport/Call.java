@@ -9,7 +9,9 @@ import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +51,9 @@ public final class Call<T> extends ResponseFuture<T> {
     private record Abandonment<T>(Transport transport, Undo<T> undo, AtomicReference<Outcome> outcome) {}
 
     private static final System.Logger LOG = System.getLogger(Call.class.getName());
-    private static final ScopedValue<Boolean> IN_UNDO = ScopedValue.newInstance();
+    /** The threads that are in an undo. Every call checks it, and a ThreadLocal would allocate in each virtual thread. */
+    private static final Set<Thread> IN_UNDO = ConcurrentHashMap.newKeySet();
+
     private static final byte[] NO_TRACE = {};
 
     private final Command command;
@@ -136,7 +140,7 @@ public final class Call<T> extends ResponseFuture<T> {
 
     void setRawUndo(Transport transport, Undo<Value> undo) {
         // The no-op undo only makes the call abandonable; the raw undo takes precedence.
-        setUndo(transport, _ -> Caller.NOTHING_TAKEN);
+        setUndo(transport, ignored -> Caller.NOTHING_TAKEN);
         rawUndo = undo;
     }
 
@@ -151,7 +155,7 @@ public final class Call<T> extends ResponseFuture<T> {
 
     /** Whether this thread is in an {@link Undo}. A transport accepts its calls beyond its limits, and while it closes. */
     public static boolean isGivingBack() {
-        return IN_UNDO.isBound();
+        return !IN_UNDO.isEmpty() && IN_UNDO.contains(Thread.currentThread());
     }
 
     @Override
@@ -228,14 +232,19 @@ public final class Call<T> extends ResponseFuture<T> {
     }
 
     private void runUndo(Supplier<CompletionStage<?>> undoAction) {
+        boolean isOutermost = IN_UNDO.add(Thread.currentThread());
         try {
-            var _ = ScopedValue.where(IN_UNDO, true).call(undoAction::get).whenComplete((done, failure) -> {
+            var unused = undoAction.get().whenComplete((done, failure) -> {
                 if (failure != null) {
                     logUnrestoredItems(failure);
                 }
             });
         } catch (RuntimeException e) {
             logUnrestoredItems(e);
+        } finally {
+            if (isOutermost) {
+                IN_UNDO.remove(Thread.currentThread());
+            }
         }
     }
 

@@ -78,7 +78,7 @@ public final class Caller {
     public <T> CompletionStage<T> call(Command command, Arguments arguments, Duration wait, Call.Decoder<T> decoder) {
         return wait.isZero()
                 ? send(newCall(command, arguments, wait, decoder))
-                : take(command, arguments, wait, decoder, _ -> NOTHING_TAKEN);
+                : take(command, arguments, wait, decoder, ignored -> NOTHING_TAKEN);
     }
 
     /**
@@ -114,7 +114,7 @@ public final class Caller {
         for (CallObserver observer : observers) {
             CallObserver.Ending span = observer.began(call.command());
             span.traceparent().ifPresent(call::setTraceparent);
-            var _ = call.whenComplete((result, failure) -> span.ended(Optional.ofNullable(failure)));
+            var unused = call.whenComplete((result, failure) -> span.ended(Optional.ofNullable(failure)));
         }
         transport.send(call);
         return call;
@@ -140,7 +140,7 @@ public final class Caller {
             return await(stage.thenApply(Function.identity()));
         } catch (SynapClientException e) {
             if (e.is(ClientFault.INTERRUPTED)) {
-                var _ = stage.thenAccept(onLateResult);
+                var unused = stage.thenAccept(onLateResult);
             }
             throw e;
         }

@@ -52,33 +52,33 @@ public final class GuardedObserver implements CallObserver {
 
     @Override
     public void connected(URI endpoint) {
-        var _ = Guard.run(CALLBACK_NAME, () -> observer.connected(endpoint));
+        Guard.run(CALLBACK_NAME, () -> observer.connected(endpoint));
     }
 
     @Override
     public void disconnected(URI endpoint) {
-        var _ = Guard.run(CALLBACK_NAME, () -> observer.disconnected(endpoint));
+        Guard.run(CALLBACK_NAME, () -> observer.disconnected(endpoint));
     }
 
     @Override
     public void feedOpened(Command command, boolean again) {
-        var _ = Guard.run(CALLBACK_NAME, () -> observer.feedOpened(command, again));
+        Guard.run(CALLBACK_NAME, () -> observer.feedOpened(command, again));
     }
 
     @Override
     public void feedEvent(Command command) {
-        var _ = Guard.run(CALLBACK_NAME, () -> observer.feedEvent(command));
+        Guard.run(CALLBACK_NAME, () -> observer.feedEvent(command));
     }
 
     @Override
     public void feedEnded(Command command, boolean wasOpen, Optional<Throwable> failure) {
-        var _ = Guard.run(CALLBACK_NAME, () -> observer.feedEnded(command, wasOpen, failure));
+        Guard.run(CALLBACK_NAME, () -> observer.feedEnded(command, wasOpen, failure));
     }
 
     private record GuardedEnding(Ending ending) implements Ending {
         @Override
         public void ended(Optional<Throwable> failure) {
-            var _ = Guard.run(CALLBACK_NAME, () -> ending.ended(failure));
+            Guard.run(CALLBACK_NAME, () -> ending.ended(failure));
         }
 
         @Override
@@ -95,12 +95,12 @@ public final class GuardedObserver implements CallObserver {
     private record GuardedHandling(Handling handling) implements Handling {
         @Override
         public void returned() {
-            var _ = Guard.run(CALLBACK_NAME, handling::returned);
+            Guard.run(CALLBACK_NAME, handling::returned);
         }
 
         @Override
         public void ended(Optional<Throwable> failure) {
-            var _ = Guard.run(CALLBACK_NAME, () -> handling.ended(failure));
+            Guard.run(CALLBACK_NAME, () -> handling.ended(failure));
         }
     }
 }

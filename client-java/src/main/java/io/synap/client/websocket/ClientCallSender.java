@@ -1,5 +1,6 @@
 package io.synap.client.websocket;
 
+import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Call;
@@ -398,7 +399,7 @@ final class ClientCallSender implements Runnable {
     void failUnsent(SynapClientException reason) {
         List<OutboundClientCall> unsent = sendQueue.removeUnsent();
         // Completing a call runs the application's code, which must not block this thread.
-        var _ = Thread.ofVirtual().name("synap-client-refused").start(() -> unsent.forEach(each -> fail(each, reason)));
+        OwnThreads.BACKGROUND.execute(() -> unsent.forEach(each -> fail(each, reason)));
     }
 
     /** Fails calls whose deadline has passed. */
@@ -411,7 +412,7 @@ final class ClientCallSender implements Runnable {
         }
         if (!overdue.isEmpty() || !overdueButInFlight.isEmpty()) {
             // Completing a call runs the application's code, which must not block the timer.
-            var _ = Thread.ofVirtual().name("synap-client-late").start(() -> {
+            OwnThreads.BACKGROUND.execute(() -> {
                 overdue.forEach(this::failTimedOut);
                 overdueButInFlight.forEach(each -> each.call.completeExceptionally(timeoutError(each)));
             });

@@ -370,7 +370,7 @@ final class ClientSendQueue {
             List<OutboundClientCall> removed = new ArrayList<>();
             for (ArrayDeque<OutboundClientCall> each :
                     List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
-                var _ = each.removeIf(clientCall -> filter.test(clientCall) && removed.add(clientCall));
+                each.removeIf(clientCall -> filter.test(clientCall) && removed.add(clientCall));
             }
             removed.forEach(this::subtractFromTotals);
             if (!removed.isEmpty()) {

@@ -150,7 +150,7 @@ final class ClientSubscriptionRegistry {
     private void sendRetries(Predicate<Repeat> isDue) {
         List<Repeat> due = new ArrayList<>();
         synchronized (this) {
-            var _ = retries.removeIf(each -> isDue.test(each) && due.add(each));
+            retries.removeIf(each -> isDue.test(each) && due.add(each));
         }
         due.forEach(each -> each.send().run());
     }
@@ -179,8 +179,8 @@ final class ClientSubscriptionRegistry {
     /** Removes the subscription; events that still arrive for it are ignored. */
     synchronized void remove(ResumableSubscription resumableSubscription) {
         subscriptions.remove(resumableSubscription);
-        var _ = pending.remove(resumableSubscription);
-        var _ = backingOff.remove(resumableSubscription);
+        pending.remove(resumableSubscription);
+        backingOff.remove(resumableSubscription);
     }
 
     void event(WireEvent event) {
@@ -223,7 +223,7 @@ final class ClientSubscriptionRegistry {
     void onTimerTick(long now) {
         List<ResumableSubscription> timedOut = new ArrayList<>();
         synchronized (this) {
-            var _ = backingOff.removeIf(resumableSubscription ->
+            backingOff.removeIf(resumableSubscription ->
                     resumableSubscription.isBackoffElapsed(now) && pending.add(resumableSubscription));
             for (ResumableSubscription each : pending) {
                 if (each.hasWaitedTooLong(now)) {
@@ -243,7 +243,7 @@ final class ClientSubscriptionRegistry {
             connection = null;
             remaining = List.copyOf(subscriptions);
         }
-        sendRetries(_ -> true);
+        sendRetries(ignored -> true);
         remaining.forEach(each -> each.end(Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED))));
     }
 }

@@ -95,8 +95,8 @@ final class OutboundClientCall {
      */
     Arguments nextArguments() {
         Arguments arguments = call.arguments();
-        if (isRetry && call.mayWait() && arguments.get(WAIT_MS) instanceof Value.Whole(long millis) && millis > 0) {
-            long leftNanos = TimeUnit.MILLISECONDS.toNanos(millis) - (System.nanoTime() - firstSentNanos);
+        if (isRetry && call.mayWait() && arguments.get(WAIT_MS) instanceof Value.Whole millis && millis.value() > 0) {
+            long leftNanos = TimeUnit.MILLISECONDS.toNanos(millis.value()) - (System.nanoTime() - firstSentNanos);
             return arguments.without(WAIT_MS).integer(WAIT_MS, Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
         }
         return arguments;

@@ -113,7 +113,7 @@ final class ResumableSubscription implements Feed {
             return;
         }
         Call<Value> call = newCall(command, arguments);
-        var _ = call.whenComplete((subscribeResponse, failure) -> {
+        var unused = call.whenComplete((subscribeResponse, failure) -> {
             if (failure != null) {
                 onSubscribeFailed(next, attemptName, failure);
             } else if (subscribeResponse instanceof Value.Structure) {
@@ -355,7 +355,7 @@ final class ResumableSubscription implements Feed {
             long pauseNanos,
             Consumer<@Nullable Throwable> done) {
         Call<Value> call = newCall(controlCommand, arguments);
-        var _ = call.whenComplete((response, failure) -> {
+        var unused = call.whenComplete((response, failure) -> {
             if (failure instanceof SynapClientException clientError
                     && clientError.kind() == ErrorCode.Kind.UNAVAILABLE
                     && !clientError.is(ClientFault.CLIENT_CLOSED)
@@ -413,7 +413,11 @@ final class ResumableSubscription implements Feed {
             // Sends the close now, so that it precedes the caller's next command. It can overtake a slow subscribe, so
             // the subscribe response triggers a second close.
             sendWithRetry(
-                    connection, CLOSE, Arguments.none().text("subscription", attemptName), RETRY_NANOS_MIN, _ -> {});
+                    connection,
+                    CLOSE,
+                    Arguments.none().text("subscription", attemptName),
+                    RETRY_NANOS_MIN,
+                    ignored -> {});
         }
     }
 
@@ -433,11 +437,12 @@ final class ResumableSubscription implements Feed {
 
     private void sendClose(WebSocketClientConnection connection, String attemptName) {
         // If the server cannot be notified, the closed connection has ended the subscription there.
-        sendWithRetry(connection, CLOSE, Arguments.none().text("subscription", attemptName), RETRY_NANOS_MIN, _ -> {
-            if (isEnded()) {
-                closed.complete(null);
-            }
-        });
+        sendWithRetry(
+                connection, CLOSE, Arguments.none().text("subscription", attemptName), RETRY_NANOS_MIN, ignored -> {
+                    if (isEnded()) {
+                        closed.complete(null);
+                    }
+                });
     }
 
     private synchronized boolean isEnded() {

@@ -86,14 +86,15 @@ final class SerialSubscriptionListener {
             return;
         }
         try {
-            switch (signal) {
-                case Signal.Opened(var description) -> listener.opened(description);
-                case Signal.Event(var event) -> listener.event(event);
-                case Signal.Interrupted _ -> listener.interrupted();
-                case Signal.Ended(var reason) -> {
-                    terminated = true;
-                    listener.ended(reason);
-                }
+            if (signal instanceof Signal.Event event) {
+                listener.event(event.event());
+            } else if (signal instanceof Signal.Opened opened) {
+                listener.opened(opened.description());
+            } else if (signal instanceof Signal.Ended ended) {
+                terminated = true;
+                listener.ended(ended.reason());
+            } else {
+                listener.interrupted();
             }
         } catch (Throwable e) {
             // The listener belongs to the client, which already guards against exceptions of the application's

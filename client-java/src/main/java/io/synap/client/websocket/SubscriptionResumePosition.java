@@ -34,7 +34,7 @@ final class SubscriptionResumePosition {
 
     void opened(Value description) {
         // If the server could not resume at the cursor, it redelivers nothing.
-        if (description.get("recovered") instanceof Value.Flag(boolean recovered) && !recovered) {
+        if (description.get("recovered") instanceof Value.Flag recovered && !recovered.value()) {
             changesAfterCursor = 0;
         }
         duplicatesToSkip = changesAfterCursor;

@@ -91,7 +91,7 @@ final class WebSocketDialer {
         } catch (IOException e) {
             throw endAttempt() ? e : new IOException("the handshake timed out", e);
         } finally {
-            var _ = endAttempt();
+            endAttempt();
             if (!done) {
                 socket.close();
             }

@@ -121,11 +121,11 @@ public final class Arguments {
         ProtobufReader in = new ProtobufReader(out.array(), 0, out.size(), Frames.POLICY);
         while (in.hasMore()) {
             int start = in.position();
-            var _ = in.readTag();
+            in.readTag();
             int length = in.readLength();
             int end = in.position() + length;
             // An entry starts with its name.
-            var _ = in.readTag();
+            in.readTag();
             if (!in.readString().equals(name)) {
                 rest.out.raw(out.array(), start, end - start);
             }

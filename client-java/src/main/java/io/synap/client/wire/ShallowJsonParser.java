@@ -71,7 +71,7 @@ final class ShallowJsonParser {
         do {
             char each = peek();
             if (each == '"') {
-                var _ = string();
+                string();
                 continue;
             }
             depth += each == '{' || each == '[' ? 1 : 0;

@@ -66,44 +66,48 @@ public sealed interface Value {
     }
 
     default Map<String, Value> members() {
-        if (this instanceof Structure(var members)) {
-            return members;
+        if (this instanceof Structure structure) {
+            return structure.members;
         }
-        if (this instanceof Json(var document)) {
-            return ShallowJsonParser.members(document);
+        if (this instanceof Json json) {
+            return ShallowJsonParser.members(json.document);
         }
         throw new BadFrameException("not an object: " + this);
     }
 
     /** The elements of a list. */
     default List<Value> elements() {
-        if (this instanceof Sequence(var elements)) {
-            return elements;
+        if (this instanceof Sequence sequence) {
+            return sequence.elements;
         }
-        if (this instanceof Json(var document)) {
-            return ShallowJsonParser.elements(document);
+        if (this instanceof Json json) {
+            return ShallowJsonParser.elements(json.document);
         }
         throw new BadFrameException("not a list: " + this);
     }
 
     default boolean flag() {
-        if (this instanceof Flag(var value)) {
-            return value;
+        if (this instanceof Flag flag) {
+            return flag.value;
         }
-        if (this instanceof Json(var document) && (document.equals("true") || document.equals("false"))) {
-            return document.equals("true");
+        if (this instanceof Json json && (json.document.equals("true") || json.document.equals("false"))) {
+            return json.document.equals("true");
         }
         throw new BadFrameException("not a boolean: " + this);
     }
 
     /** The value as an integer. */
     default long integer() {
-        return switch (this) {
-            case Whole(var value) -> value;
-            case Fraction(var value) when value == Math.rint(value) -> (long) value;
-            case Json(var document) -> ShallowJsonParser.integer(document);
-            default -> throw new BadFrameException("not an integer: " + this);
-        };
+        if (this instanceof Whole whole) {
+            return whole.value;
+        }
+        if (this instanceof Fraction fraction && fraction.value == Math.rint(fraction.value)) {
+            return (long) fraction.value;
+        }
+        if (this instanceof Json json) {
+            return ShallowJsonParser.integer(json.document);
+        }
+        throw new BadFrameException("not an integer: " + this);
     }
 
     default OptionalLong integerIfAny() {
@@ -111,20 +115,26 @@ public sealed interface Value {
     }
 
     default double fraction() {
-        return switch (this) {
-            case Whole(var value) -> value;
-            case Fraction(var value) -> value;
-            default -> throw new BadFrameException("not a number: " + this);
-        };
+        if (this instanceof Whole whole) {
+            return (double) whole.value;
+        }
+        if (this instanceof Fraction fraction) {
+            return fraction.value;
+        }
+        throw new BadFrameException("not a number: " + this);
     }
 
     default String text() {
-        return switch (this) {
-            case Text(var value) -> value;
-            case Octets octets -> new String(octets.value, StandardCharsets.UTF_8);
-            case Json(var document) -> document;
-            default -> throw new BadFrameException("not text: " + this);
-        };
+        if (this instanceof Text text) {
+            return text.value;
+        }
+        if (this instanceof Octets octets) {
+            return new String(octets.value, StandardCharsets.UTF_8);
+        }
+        if (this instanceof Json json) {
+            return json.document;
+        }
+        throw new BadFrameException("not text: " + this);
     }
 
     default Optional<String> textIfAny() {

@@ -97,7 +97,7 @@ public final class Batches<T> {
         } catch (RuntimeException e) {
             response = CompletableFuture.failedStage(e);
         }
-        var _ = response.whenComplete((result, failure) -> {
+        var unused = response.whenComplete((result, failure) -> {
             try {
                 // Leaves the transport's thread, because sending the next batch can block.
                 executor.execute(this::onBatchCompleted);

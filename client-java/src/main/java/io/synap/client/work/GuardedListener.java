@@ -19,16 +19,16 @@ public final class GuardedListener implements WorkerListener {
 
     @Override
     public void handlerFailed(List<?> items, Throwable reason) {
-        var _ = Guard.run(CALLBACK_NAME, () -> listener.handlerFailed(items, reason));
+        Guard.run(CALLBACK_NAME, () -> listener.handlerFailed(items, reason));
     }
 
     @Override
     public void notSettled(Object item, Throwable reason) {
-        var _ = Guard.run(CALLBACK_NAME, () -> listener.notSettled(item, reason));
+        Guard.run(CALLBACK_NAME, () -> listener.notSettled(item, reason));
     }
 
     @Override
     public void sourceLost(Throwable reason) {
-        var _ = Guard.run(CALLBACK_NAME, () -> listener.sourceLost(reason));
+        Guard.run(CALLBACK_NAME, () -> listener.sourceLost(reason));
     }
 }

@@ -37,13 +37,13 @@ public interface Handler<T> {
 
     static <T> Handler<T> ofOne(OfOne<? super T> handler) {
         return items -> {
-            handler.handle(items.getFirst());
+            handler.handle(items.get(0));
             return Done.STAGE;
         };
     }
 
     static <T> Handler<T> begun(Begun<? super T> handler) {
-        return items -> handler.handle(items.getFirst());
+        return items -> handler.handle(items.get(0));
     }
 
     static <T> Handler<T> ofMany(OfMany<T> handler) {

@@ -1,6 +1,7 @@
 package io.synap.client.work;
 
 import io.synap.client.callback.Guard;
+import io.synap.client.callback.MonitorCondition;
 import io.synap.client.callback.PatientExecutor;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.InvalidRequestException;
@@ -56,6 +57,7 @@ public final class Work<T> implements Worker {
     private final WorkerListener listener;
     private final Backoff backoff = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final MonitorCondition stateChanged = new MonitorCondition(this);
 
     // The received items that no slot has taken yet. This and the following fields are guarded by this.
     private final ArrayDeque<T> prefetched = new ArrayDeque<>();
@@ -209,7 +211,7 @@ public final class Work<T> implements Worker {
                     return;
                 }
             } else {
-                var _ = result.whenComplete((done, failure) -> {
+                var unused = result.whenComplete((done, failure) -> {
                     completeBatch(slot, failure);
                     submit(() -> run(slot));
                 });
@@ -226,10 +228,33 @@ public final class Work<T> implements Worker {
     }
 
     /** Assigns items to the slot; false if there are none and it becomes idle. */
-    private synchronized boolean assignBatch(WorkerConcurrencySlot<T> slot) {
-        if (!prefetched.isEmpty() && prefetched.size() < options.batchMax() && !isFillingBatch) {
-            awaitFullBatch();
+    private boolean assignBatch(WorkerConcurrencySlot<T> slot) {
+        synchronized (this) {
+            if (prefetched.isEmpty() || prefetched.size() >= options.batchMax() || isFillingBatch) {
+                return assignPrefetched(slot);
+            }
+            isFillingBatch = true;
         }
+        awaitFullBatch();
+        synchronized (this) {
+            isFillingBatch = false;
+            return assignPrefetched(slot);
+        }
+    }
+
+    /** Waits a limited time for the batch to become full. */
+    private void awaitFullBatch() {
+        try {
+            stateChanged.await(
+                    () -> state != State.RUNNING || prefetched.size() >= options.batchMax(),
+                    options.batchWait().toNanos());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Called under the lock. */
+    private boolean assignPrefetched(WorkerConcurrencySlot<T> slot) {
         if (!hasWork()) {
             idleSlots.add(slot);
             return false;
@@ -244,23 +269,6 @@ public final class Work<T> implements Worker {
         slot.sinceNanos = System.nanoTime();
         slot.thread = Thread.currentThread();
         return true;
-    }
-
-    /** Waits a limited time for the batch to become full. */
-    private synchronized void awaitFullBatch() {
-        long remainingNanos = options.batchWait().toNanos();
-        long end = System.nanoTime() + remainingNanos;
-        isFillingBatch = true;
-        try {
-            while (remainingNanos > 0 && state == State.RUNNING && prefetched.size() < options.batchMax()) {
-                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
-                remainingNanos = end - System.nanoTime();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            isFillingBatch = false;
-        }
     }
 
     private CompletionStage<?> handle(WorkerConcurrencySlot<T> slot) {
@@ -281,7 +289,7 @@ public final class Work<T> implements Worker {
     private synchronized void detachThread(WorkerConcurrencySlot<T> slot) {
         slot.thread = null;
         if (slot.abandoned) {
-            var _ = Thread.interrupted();
+            Thread.interrupted();
         }
     }
 
@@ -310,7 +318,7 @@ public final class Work<T> implements Worker {
 
     /** Settles the items. The slot continues after any exception, for example from the failure's own methods. */
     private void settle(List<T> items, @Nullable Throwable failure) {
-        var _ = Guard.run("the code that settles items (their leases will expire)", () -> {
+        Guard.run("the code that settles items (their leases will expire)", () -> {
             if (failure == null) {
                 acknowledger.succeeded(items);
             } else {
@@ -407,7 +415,7 @@ public final class Work<T> implements Worker {
                 return;
             }
             state = State.CLOSING;
-            notifyAll();
+            stateChanged.signalAll();
         }
         releasePrefetched();
         endIfDone();
@@ -426,7 +434,7 @@ public final class Work<T> implements Worker {
             }
         }
         // Terminates when all outstanding acks and nacks have completed.
-        var _ = acknowledger.settled().whenComplete((nothing, never) -> terminate());
+        var unused = acknowledger.settled().whenComplete((nothing, never) -> terminate());
     }
 
     @Override
@@ -555,7 +563,7 @@ public final class Work<T> implements Worker {
                 } else {
                     prefetched.add(item);
                     if (prefetched.size() >= options.batchMax()) {
-                        Work.this.notifyAll();
+                        stateChanged.signalAll();
                     }
                 }
             }

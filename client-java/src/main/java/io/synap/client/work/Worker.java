@@ -2,7 +2,7 @@ package io.synap.client.work;
 
 import java.util.concurrent.CompletionStage;
 
-/** Receives and processes items until it is closed. Thread-safe. */
+/** Receives and processes items until it or its client is closed, and keeps the JVM alive until then. Thread-safe. */
 public interface Worker extends AutoCloseable {
     /** Whether it receives items; false as soon as it is closing. */
     boolean isRunning();

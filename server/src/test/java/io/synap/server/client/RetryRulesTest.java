@@ -61,8 +61,8 @@ class RetryRulesTest {
             for (Path file :
                     files.filter(each -> each.toString().endsWith(".class")).toList()) {
                 String name = root.relativize(file).toString().replaceAll("[/\\\\]", ".");
-                // Observers need libraries that programs add themselves, and name no commands.
-                if (!name.startsWith("io.synap.client.") || name.matches(".*\\.(tracing|metrics)\\..*")) {
+                // Observers and codecs need libraries that programs add themselves, and name no commands.
+                if (!name.startsWith("io.synap.client.") || name.matches(".*\\.(tracing|metrics|codec)\\..*")) {
                     continue;
                 }
                 Class<?> type = Class.forName(name.substring(0, name.length() - ".class".length()));
