@@ -1,6 +1,5 @@
 package io.synap.client;
 
-import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.change.Changes;
 import io.synap.client.codec.Codec;
 import io.synap.client.collection.Bitmaps;
@@ -267,10 +266,6 @@ public final class SynapClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        try {
-            caller.transport().close();
-        } finally {
-            JvmKeepAlive.releaseAll(caller.transport());
-        }
+        caller.transport().close();
     }
 }

@@ -74,7 +74,8 @@ final class ExamplesTest {
         }
         DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-        var _ = compiler.getTask(null, null, found, List.of("-proc:none", "-d", classes.toString()), null, units)
+        var _ = compiler.getTask(
+                        null, null, found, List.of("--release=17", "-proc:none", "-d", classes.toString()), null, units)
                 .call();
         return found.getDiagnostics().stream()
                 .filter(each -> each.getKind() == Diagnostic.Kind.ERROR)

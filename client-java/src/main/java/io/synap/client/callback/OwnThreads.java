@@ -20,9 +20,14 @@ public final class OwnThreads {
 
     private OwnThreads() {}
 
-    /** Runs subscribers and handlers if the application sets no executor. */
+    /** Runs subscribers and handlers if the application sets no executor. They get the caller's context class loader. */
     public static Executor forCallbacks() {
-        return executor(CALLBACK_THREADS);
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        return executor(task -> {
+            Thread thread = CALLBACK_THREADS.newThread(task);
+            thread.setContextClassLoader(loader);
+            return thread;
+        });
     }
 
     /** Starts a daemon thread for a long task. */

@@ -1,7 +1,6 @@
 package io.synap.client.live;
 
 import io.synap.client.callback.Guard;
-import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
@@ -39,9 +38,9 @@ public final class Live {
     public static <T> Listening forEach(Flow.Publisher<T> publisher, Consumer<? super T> consumer) {
         Each<T> each = subscribe(publisher, consumer);
         if (publisher instanceof LivePublisher<T> live) {
-            JvmKeepAlive.hold(live.transport(), each.ended);
+            live.keepJvmAlive(each.ended);
         } else if (publisher instanceof PullPublisher<T> pull) {
-            JvmKeepAlive.hold(pull.owner(), each.ended);
+            pull.keepJvmAlive(each.ended);
         }
         return each;
     }

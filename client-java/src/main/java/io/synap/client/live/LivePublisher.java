@@ -6,6 +6,7 @@ import io.synap.client.transport.Transport;
 import io.synap.client.wire.Arguments;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 
@@ -61,8 +62,8 @@ public final class LivePublisher<T> implements Flow.Publisher<T> {
         this.reader = reader;
     }
 
-    Transport transport() {
-        return transport;
+    void keepJvmAlive(CompletionStage<?> until) {
+        transport.keepJvmAlive(until);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.synap.client.queue;
 
-import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.codec.Codec;
 import io.synap.client.work.GuardedListener;
 import io.synap.client.work.Handler;
@@ -192,7 +191,7 @@ public final class WorkerSetup<T> {
                 options,
                 workerDependencies.executor(),
                 listener);
-        JvmKeepAlive.hold(workerDependencies.caller().transport(), work.ended());
+        workerDependencies.caller().transport().keepJvmAlive(work.ended());
         return new QueueWorker(work, inFlightTracker);
     }
 

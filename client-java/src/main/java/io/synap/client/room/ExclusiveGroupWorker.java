@@ -1,7 +1,6 @@
 package io.synap.client.room;
 
 import io.synap.client.callback.Guard;
-import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.callback.MonitorCondition;
 import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.ClientFault;
@@ -96,7 +95,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     static <T> Worker start(OrderedWorkerBuilder<T> options, Handler.OfOne<? super RoomEvent<T>> handler) {
         ExclusiveGroupWorker<T> worker = new ExclusiveGroupWorker<>(options, handler);
         OwnThreads.start("synap-ordered-worker", worker::run);
-        JvmKeepAlive.hold(options.groups.caller().transport(), worker.ended);
+        options.groups.caller().transport().keepJvmAlive(worker.ended);
         return worker;
     }
 

@@ -1,6 +1,5 @@
 package io.synap.client.room;
 
-import io.synap.client.callback.JvmKeepAlive;
 import io.synap.client.transport.Caller;
 import io.synap.client.work.GuardedListener;
 import io.synap.client.work.Handler;
@@ -139,7 +138,7 @@ public final class GroupWorkerBuilder<T> {
                 options,
                 executor,
                 listener);
-        JvmKeepAlive.hold(caller.transport(), worker.ended());
+        caller.transport().keepJvmAlive(worker.ended());
         return worker;
     }
 }

@@ -209,7 +209,7 @@ public final class SharedGroup<T> {
                 pull.toCompletableFuture().cancel(false);
             }
         };
-        return new PullPublisher<>(caller.transport(), executor, source, PULL_MAX);
+        return new PullPublisher<>(caller.transport()::keepJvmAlive, executor, source, PULL_MAX);
     }
 
     static <T> List<String> receipts(Collection<GroupDelivery<T>> deliveries) {

@@ -5,6 +5,7 @@ import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
 /** A transport that notifies observers of its subscriptions. {@link Caller} notifies them of calls. Thread-safe. */
 public final class ObservedTransport implements Transport {
@@ -34,6 +35,11 @@ public final class ObservedTransport implements Transport {
     @Override
     public Feed open(Feed.Request request, Feed.Listener listener) {
         return transport.open(request, new Observed(request.command(), listener));
+    }
+
+    @Override
+    public void keepJvmAlive(CompletionStage<?> until) {
+        transport.keepJvmAlive(until);
     }
 
     @Override

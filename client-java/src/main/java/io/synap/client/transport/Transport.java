@@ -1,5 +1,7 @@
 package io.synap.client.transport;
 
+import java.util.concurrent.CompletionStage;
+
 /**
  * A connection to a server. Thread-safe. Every call is completed, at the latest shortly after its deadline. If it
  * fails, the class of the error tells whether the command may have been executed.
@@ -32,4 +34,10 @@ public interface Transport extends AutoCloseable {
     /** Closes the connection: open calls and subscriptions fail with CLIENT_CLOSED. Closing it again has no effect. */
     @Override
     void close();
+
+    /**
+     * Keeps the JVM alive until the stage completes or this transport is closed. The default does nothing, because a server
+     * in the same process keeps the JVM alive itself.
+     */
+    default void keepJvmAlive(CompletionStage<?> until) {}
 }

@@ -14,6 +14,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 
 /**
@@ -103,6 +104,11 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     @Override
     public Feed open(Feed.Request request, Feed.Listener listener) {
         return subscriptionRegistry.open(request, listener);
+    }
+
+    @Override
+    public void keepJvmAlive(CompletionStage<?> until) {
+        JvmKeepAlive.hold(this, until);
     }
 
     @Override
@@ -328,5 +334,6 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         readerThread.awaitEnd(JOIN_MILLIS_MAX);
         senderThread.awaitEnd(JOIN_MILLIS_MAX);
         timerThread.awaitEnd(JOIN_MILLIS_MAX);
+        JvmKeepAlive.releaseAll(this);
     }
 }

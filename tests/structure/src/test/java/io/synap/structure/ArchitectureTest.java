@@ -145,6 +145,23 @@ final class ArchitectureTest {
         moduleSeesOnly("client", "protocol");
     }
 
+    /** On the module path, a package of synap-protocol would hide the same package of synap-common. */
+    @Test
+    void protocolAndCommonShareNoPackage() {
+        assertThat(packagesIn("protocol"))
+                .containsExactlyInAnyOrder(
+                        "io.synap.protocol.error", "io.synap.protocol.operation", "io.synap.protocol.wire")
+                .doesNotContainAnyElementsOf(packagesIn("common"));
+    }
+
+    private static List<String> packagesIn(String module) {
+        return new ClassFileImporter()
+                .importPath("../../" + module + "/target/classes").stream()
+                        .map(JavaClass::getPackageName)
+                        .distinct()
+                        .toList();
+    }
+
     @Test
     void cliDependsOnlyOnClientAndProtocol() {
         moduleSeesOnly("cli", "client", "protocol");

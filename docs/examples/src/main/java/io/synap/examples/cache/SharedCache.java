@@ -54,7 +54,7 @@ public final class SharedCache<V> implements AutoCloseable {
         this.copies = new Copies<>(copiesMax, timeToLive);
         // The watch starts before the first read, and the server executes commands in order, so no change after that
         // read is missed.
-        this.watch = Live.forEach(kv.watch(prefix + "*"), this::changed);
+        this.watch = Live.forEachInBackground(kv.watch(prefix + "*"), this::changed);
     }
 
     /** Returns the value for a name. */

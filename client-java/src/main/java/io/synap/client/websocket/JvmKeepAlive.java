@@ -1,4 +1,4 @@
-package io.synap.client.callback;
+package io.synap.client.websocket;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
  * non-daemon thread waits for as long as there are holds. The system property {@code synap.client.daemon=true} turns
  * this off.
  */
-public final class JvmKeepAlive {
+final class JvmKeepAlive {
     private static final boolean IS_DISABLED = Boolean.getBoolean("synap.client.daemon");
 
     // The owner of each hold. This and the following field are guarded by the class.
@@ -19,7 +19,7 @@ public final class JvmKeepAlive {
     private JvmKeepAlive() {}
 
     /** Keeps the JVM alive until the stage completes, or until {@link #releaseAll} is called for the owner. */
-    public static void hold(Object owner, CompletionStage<?> until) {
+    static void hold(Object owner, CompletionStage<?> until) {
         if (!IS_DISABLED) {
             add(owner, until);
             var unused = until.whenComplete((done, failure) -> release(until));
@@ -27,7 +27,7 @@ public final class JvmKeepAlive {
     }
 
     /** Ends the holds of an owner, even if a handler hangs and its stage therefore never completes. */
-    public static synchronized void releaseAll(Object owner) {
+    static synchronized void releaseAll(Object owner) {
         OWNERS.values().removeIf(owner::equals);
         JvmKeepAlive.class.notifyAll();
     }
