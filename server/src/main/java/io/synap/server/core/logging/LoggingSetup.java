@@ -8,6 +8,7 @@ import ch.qos.logback.core.Appender;
 import io.synap.server.config.LogLevel;
 import io.synap.server.config.LogOutput;
 import io.synap.server.config.LoggingConfig;
+import io.synap.server.core.tracing.OtelSdkLogger;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -29,6 +30,7 @@ public final class LoggingSetup {
      * @throws IOException if the output cannot be used; lines then go to standard error
      */
     public static void start(LoggingConfig config, String version) throws IOException {
+        OtelSdkLogger.silence();
         start(context(), config, System.getenv(), version);
         logUncaughtExceptions();
     }
@@ -77,9 +79,12 @@ public final class LoggingSetup {
         var _ = CollectorAuthHeader.of(config).read();
     }
 
-    /** Changes the levels. */
+    /** Changes the levels, unless an application that embeds the server has configured the logging. */
     public static void setLevels(LoggingConfig config) {
-        setLevels(context(), config);
+        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context
+                && context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(MAIN_APPENDER) instanceof AsyncLogAppender) {
+            setLevels(context, config);
+        }
     }
 
     /** Logs only warnings and errors, for a command that prints its own result. */

@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /** Configures the OpenTelemetry SDK from its environment variables, for one signal: traces or logs. Stateless. */
@@ -21,12 +19,6 @@ public final class OtelSettings {
             "otel.service.name", "synap",
             // The other protocol, gRPC, needs a library of several megabytes.
             "otel.exporter.otlp.protocol", "http/protobuf");
-
-    /**
-     * The SDK's logger, which is turned off because it logs every failed export. The field keeps the weakly referenced
-     * logger alive.
-     */
-    private static final Logger SDK_LOGGER = Logger.getLogger("io.opentelemetry");
 
     /** Tells the processes of one service apart, such as the members of a cluster. */
     private static final String INSTANCE_ID = UUID.randomUUID().toString();
@@ -49,7 +41,7 @@ public final class OtelSettings {
                 throw new IOException(name + ": grpc is not supported; use http/protobuf");
             }
         }
-        SDK_LOGGER.setLevel(Level.OFF);
+        OtelSdkLogger.configure();
         Map<String, String> properties = new HashMap<>();
         environment.forEach((name, value) -> {
             if (name.startsWith("OTEL_")) {
