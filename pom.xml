@@ -783,6 +783,8 @@
       </activation>
       <modules>
         <module>integrations/bom</module>
+        <module>integrations/embedded</module>
+        <module>integrations/junit</module>
       </modules>
     </profile>
     <!-- .ci/nightly containers: what needs a Docker engine. -->

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ExamplesTest {
     private static final Path SOURCES = Path.of("src/main/java");
     private static final Path DOCUMENTS = Path.of("../docs/clients");
-    /** This document uses classes of the server, which this module does not depend on. */
-    private static final String EMBEDDED = "java-embedded.md";
+    /** These documents use modules that this one does not depend on. */
+    private static final List<String> OTHER_MODULES = List.of("java-embedded.md", "java-testing.md");
 
     @TempDir
     private Path classes;
@@ -42,7 +42,7 @@ final class ExamplesTest {
     @Test
     void javaExamplesInTheDocumentationCompile() throws IOException {
         List<DocCodeExample> examples = DocCodeExample.inDocuments(DOCUMENTS, "java").stream()
-                .filter(each -> !each.place().startsWith(EMBEDDED))
+                .filter(each -> OTHER_MODULES.stream().noneMatch(each.place()::startsWith))
                 .toList();
         assertThat(examples).isNotEmpty();
         assertThat(wrongIn(examples)).isEmpty();

@@ -483,6 +483,11 @@ public final class SynapServer {
                 .toString();
     }
 
+    /** The port of HTTP and WebSocket; 0 if it is disabled. */
+    public int httpPort() {
+        return clientPorts().http();
+    }
+
     /** The port of the Redis protocol; 0 if it is disabled. */
     public int respPort() {
         return respPort;

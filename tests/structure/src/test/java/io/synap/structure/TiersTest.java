@@ -103,7 +103,7 @@ final class TiersTest {
         Matcher ciProfile = Pattern.compile("(?s)env.CI_PROFILE((?!</profile>).)*?<module>" + module + "<")
                 .matcher(pom);
         return pom.substring(0, pom.indexOf("</modules>")).contains("<module>" + module + "</module>")
-                || (!isNightly && ciProfile.find())
+                || (ciProfile.find() && (!isNightly || read(".ci/nightly").contains("-pl " + module)))
                 || (isNightly && profile.find() && read(".ci/nightly").contains("-P" + profile.group(1)));
     }
 
