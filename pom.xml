@@ -19,6 +19,7 @@
   <modules>
     <module>tests/output</module>
     <module>protocol</module>
+    <module>common</module>
     <module>engine</module>
     <module>replication</module>
     <module>client-java</module>
@@ -75,6 +76,7 @@
     <version.errorprone>2.50.0</version.errorprone>
     <version.hdrhistogram>2.2.2</version.hdrhistogram>
     <version.jackson>2.22.4</version.jackson>
+    <version.jackson3>3.2.4</version.jackson3>
     <version.luajava>4.0.2</version.luajava>
     <version.jedis>6.0.0</version.jedis>
     <version.jline>3.30.6</version.jline>
@@ -154,6 +156,11 @@
       <dependency>
         <groupId>io.synap</groupId>
         <artifactId>synap-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
+        <artifactId>synap-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -770,6 +777,20 @@
       </activation>
       <modules>
         <module>bench/micro</module>
+      </modules>
+    </profile>
+    <!-- mvn -Pintegrations install: the libraries that connect Synap to Java applications and their tests. -->
+    <profile>
+      <id>integrations</id>
+      <activation>
+        <property>
+          <name>env.CI_PROFILE</name>
+        </property>
+      </activation>
+      <modules>
+        <module>integrations/bom</module>
+        <module>integrations/embedded</module>
+        <module>integrations/junit</module>
       </modules>
     </profile>
     <!-- .ci/nightly containers: what needs a Docker engine. -->

@@ -128,7 +128,7 @@ public final class GroupWorkerBuilder<T> {
                 .withGrace(grace)
                 .withBeat(lease.dividedBy(3), extendMax);
         options = batch == 1 ? options : options.withBatches(batch, wait);
-        return Work.start(
+        Worker worker = Work.start(
                 group.consume(
                         consumer,
                         Optional.of(lease),
@@ -138,5 +138,7 @@ public final class GroupWorkerBuilder<T> {
                 options,
                 executor,
                 listener);
+        caller.transport().keepJvmAlive(worker.ended());
+        return worker;
     }
 }
