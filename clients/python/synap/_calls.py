@@ -276,7 +276,7 @@ class Calls:
             is_alone = call.session not in (None, self._session)
             return is_alone or call.name in READS or call.name in ("group.heartbeat", "group.join")
         if call.in_doubt or call.name.startswith("subscription."):
-            return error.retry_is_safe
+            return error.retry_is_safe and error.code != "HOOK_FAILED"
         return error.code in _TEMPORARY
 
     def is_behind_window(self, call: Call) -> bool:
@@ -383,7 +383,7 @@ class Calls:
     def _conclude(call: Call, error: SynapError | None) -> None:
         """An error that says "nothing has happened" is replaced if an attempt may have been executed."""
         may_have_written = (call.in_flight or call.in_doubt) and call.name not in READS
-        is_of_hook = error is not None and call.in_doubt and error.code in ("HOOK_REFUSED", "HOOK_FAILED")
+        is_of_hook = error is not None and call.in_doubt and error.code == "HOOK_REFUSED"
         if error and may_have_written and (error.retry_is_safe or is_of_hook or isinstance(error, InvalidRequestError)):
             error = IndeterminateError(error.code, f"{error.message}; {call.name} may have been executed")
         call.error, call.done = error, True

@@ -73,6 +73,8 @@ class Feed(ABC, Generic[T]):
         self._repeats = 0
         """How many of them the server sends again after a lost connection."""
         self._error: SynapError | None = None
+        self._outage: SynapError | None = None
+        """Why it is being retried."""
         self._opening: Call | None = None
         self._partitions: dict[str, str] = {}
         self.cursor: str | None = self._arguments.get("cursor")
@@ -100,7 +102,7 @@ class Feed(ABC, Generic[T]):
 
     def _check_started(self) -> None:
         if not self._has_started():
-            raise self._link.overdue(self._request)
+            raise self._outage or self._link.overdue(self._request)
         if self._opening is None:
             raise self._error or InvalidRequestError("CLIENT_CLOSED", "the subscription is closed")
         self._opening.warn_of_ignored()
@@ -143,7 +145,7 @@ class Feed(ABC, Generic[T]):
             # The same limit can end it again at once, so only an event resets the backoff then.
             if not self._is_limited:
                 self._failures = 0
-            self._is_open, self._is_limited = True, False
+            self._is_open, self._is_limited, self._outage = True, False, None
             self._note_position(call.result)
             self._opening = self._opening or call
             self._add_credit()
@@ -201,7 +203,9 @@ class Feed(ABC, Generic[T]):
 
     def _refused(self, error: SynapError) -> None:
         is_limit = error.code == "LIMIT_REACHED"
-        if self._opening and (is_limit or isinstance(error, UnavailableError | IndeterminateError)):
+        is_temporary = is_limit or isinstance(error, UnavailableError | IndeterminateError)
+        if (self._opening and is_temporary) or error.code == "HOOK_FAILED":
+            self._outage = error
             if is_limit and not self._is_limited:
                 log.warning("retrying %s: %s", self._command, error)
                 self._is_limited = True

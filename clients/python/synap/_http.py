@@ -15,9 +15,8 @@ from ._values import Binary, Json, arguments, to_json
 from .errors import IndeterminateError, UnavailableError
 
 
-def login(options: Options) -> dict[str, str]:
-    """Returns the header with the credentials."""
-    return options.login(call_token_source(options.token) if callable(options.token) else options.token)
+def current_token(options: Options) -> str | None:
+    return call_token_source(options.token) if callable(options.token) else options.token
 
 
 def request(
@@ -34,7 +33,7 @@ def request(
     target = quote(path, safe="/%?&=:+,*@")
     if named := {name: str(v).lower() if isinstance(v, bool) else v for name, v in arguments(query).items()}:
         target += ("&" if "?" in target else "?") + urlencode(named, doseq=True, quote_via=quote)
-    sent = login(options)
+    sent = options.login(current_token(options))
     content = None
     if body is not None:
         sent["Content-Type"] = "application/octet-stream" if isinstance(body, Binary) else "application/json"

@@ -13,8 +13,9 @@ from typing import Any, Protocol
 
 from ._calls import Call, Calls, log
 from ._feed import Feed
-from ._http import login
+from ._http import current_token
 from ._options import Endpoint, Options, pause
+from ._renewal import Renewal
 from ._runtime import Condition, Flag, Task
 from ._sockets import Pump, Stream
 from ._sources import SOURCE
@@ -45,6 +46,7 @@ class Link:
         self._changed = Condition(self.lock)
         self._pump = Pump(self.lock)
         self.calls = Calls(self._calls_changed, self.options.backoff, self.options.message_bytes_max)
+        self.renewal = Renewal(self.options, self.lock, self.send)
         self.feeds: dict[Feed[Any], None] = {}
         self.routes: dict[str, Feed[Any]] = {}
         """The subscriptions of the present connection, by their names."""
@@ -52,6 +54,7 @@ class Link:
         self.websocket: WebSocket | None = None
         self._closing = self.state == "closed"
         self._reason = "the first connection attempt is pending"
+        self._outage: SynapError | None = None
         self._task: Task | None = None
         self._answered = self._worker_stopped = False
 
@@ -140,6 +143,18 @@ class Link:
             return UnavailableError("TOO_MANY_IN_FLIGHT", "too many calls are in flight")
         return call.last_refusal or UnavailableError("DEADLINE_PASSED", f"{call.name} got no answer in time")
 
+    def outage(self) -> SynapError | None:
+        with self.lock:
+            errors = (self._outage, self.renewal.outage, *(feed._outage for feed in self.feeds))
+            return None if self.state in ("idle", "closed") else next(filter(None, errors), None)
+
+    def renew_token(self, timeout: float) -> None:
+        if not callable(self.options.token):
+            raise ValueError("renew_token needs a function as the option token")
+        with self.lock:
+            self.start()
+        self.renewal.renew(timeout)
+
     def worker_stopped(self) -> None:
         """Ends the worker's long poll before any later call is sent. It takes no lock, for signal handlers."""
         self._worker_stopped = True
@@ -176,6 +191,7 @@ class Link:
         self._tell("closed")
 
     def _fail_all(self, error: SynapError) -> None:
+        self.renewal.fail_requests(error)
         for call in list(self.calls.open.values()):
             self.calls.fail(call, type(error)(error.code, error.message, error.status))
 
@@ -210,18 +226,22 @@ class Link:
                 with self._changed:
                     self._changed.wait_for(lambda: self.state == "closed", pause(rounds, self.options.backoff))
 
-    def _connect(self, endpoint: Endpoint, first: bool) -> tuple[Stream, WebSocket] | None:
+    def _connect(self, endpoint: Endpoint, first: bool) -> tuple[Stream, WebSocket, str | None] | None:
         timeout = self.options.connect_timeout
         try:
-            handshake = Handshake(endpoint, login(self.options))
+            token = current_token(self.options)
+            handshake = Handshake(endpoint, self.options.login(token))
             stream = Stream.open(endpoint, timeout)
             try:
-                return stream, stream.exchange(handshake.request, handshake.feed, timeout)
+                return stream, stream.exchange(handshake.request, handshake.feed, timeout), token
             except BaseException:
                 stream.close()
                 raise
         except Exception as failure:
             self._reason = f"cannot connect to {endpoint}: {failure}".strip()
+            self._outage = (
+                failure if isinstance(failure, SynapError) else UnavailableError("NOT_CONNECTED", self._reason)
+            )
             expected = isinstance(failure, OSError | http.client.HTTPException | SynapError)
             log.log(logging.WARNING if first else logging.DEBUG, "%s", self._reason, exc_info=not expected)
             if isinstance(failure, InvalidRequestError):
@@ -230,11 +250,12 @@ class Link:
                     self._fail_all(failure)
             return None
 
-    def _use(self, stream: Stream, websocket: WebSocket, endpoint: Endpoint) -> bool:
+    def _use(self, stream: Stream, websocket: WebSocket, token: str | None, endpoint: Endpoint) -> bool:
         """Uses a connection until it ends. Returns whether its server should be tried again first."""
         with self.lock:
             self.websocket = websocket
-            self._answered = False
+            self._answered, self._outage = False, None
+            self.renewal.connected(token)
             for feed in self.feeds:
                 feed._open()
         log.info("connected to %s", endpoint)
@@ -252,6 +273,8 @@ class Link:
             with self.lock:
                 stream.close(websocket.closing_frame(failure.code if isinstance(failure, ProtocolError) else 1000))
                 self.websocket = None
+                self._outage = UnavailableError("CONNECTION_LOST", self._reason)
+                self.renewal.disconnected()
                 self.routes.clear()
                 if isinstance(failure, TooLargeError):
                     self.calls.too_large(str(failure))

@@ -1,13 +1,18 @@
 """How a client reaches its servers."""
 
 import base64
+import json
 import random
 import ssl
+import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
 _PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
+_RENEWAL_SECONDS_MIN, _RENEWAL_SECONDS_MAX = 0.5, 86_400
+# A server accepts a token for this long after its expiry.
+_LEEWAY_SECONDS = 30
 
 
 @dataclass(frozen=True)
@@ -64,3 +69,22 @@ def pause(failures: int, backoff: tuple[float, float]) -> float:
     first, longest = backoff
     # The shared generator would change the numbers of a program that has seeded it.
     return min(longest, first * 2.0 ** min(failures, 30)) * random.SystemRandom().uniform(0.5, 1)
+
+
+def renewal_delay(token: str, expires_in: float | None = None) -> float | None:
+    """Returns the seconds until an accepted token is renewed; None for an API key. `expires_in` is from the server."""
+    if (seconds := _seconds_left(token) if expires_in is None else expires_in) is None:
+        return None
+    # The jitter spreads the clients that have connected together.
+    return min(max(seconds * random.SystemRandom().uniform(0.6, 0.8), _RENEWAL_SECONDS_MIN), _RENEWAL_SECONDS_MAX)
+
+
+def _seconds_left(token: str) -> float | None:
+    try:
+        claims = json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+        left = float(claims["exp"]) - time.time()
+        lifetime = float(claims["exp"] - claims["iat"]) if "iat" in claims else left
+    except (LookupError, OverflowError, TypeError, ValueError):
+        return None
+    # The server has accepted the token, so a time outside its lifetime means that the local clock is wrong.
+    return left if -_LEEWAY_SECONDS <= left <= lifetime else lifetime

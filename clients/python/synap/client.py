@@ -16,6 +16,7 @@ from ._runtime import TokenSource
 from ._values import Fields, Json, arguments, millis
 from .aio.client import _as_sent
 from .codec import TEXT
+from .errors import SynapError
 from .groups import Groups
 from .hashes import Hashes
 from .jobs import Jobs
@@ -116,6 +117,15 @@ class Synap:
     def connect(self) -> None:
         """Waits for a connection, to find a wrong address or password when the program starts."""
         self._call("subscription.list")
+
+    def renew_token(self) -> None:
+        """Calls the token function, and logs in with its result on the open connection. Later calls have its grants."""
+        self._call.link.renew_token(self._call.timeout)
+
+    @property
+    def outage(self) -> SynapError | None:
+        """The failure that the client is retrying: of its connection, a token renewal or a subscription."""
+        return self._call.link.outage()
 
     @property
     def state(self) -> State:

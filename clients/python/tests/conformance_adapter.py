@@ -11,8 +11,10 @@ import queue
 import signal
 import sys
 import threading
+import urllib.request
 from collections.abc import Callable
 from concurrent.futures import Future
+from functools import partial
 from typing import Any
 
 from synap import (
@@ -70,6 +72,11 @@ def native(value: Json) -> object:
 
 def seconds(request: Request, *names: str) -> dict[str, Any]:
     return {name: request[f"{name}_ms"] / 1000 for name in names if f"{name}_ms" in request}
+
+
+def fetch_token(url: str) -> str:
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=60) as response:
+        return str(response.read().decode())
 
 
 def write(**message: object) -> None:
@@ -134,8 +141,10 @@ class Adapter:
                 return list(NATIVES)
             case "connect":
                 kind = Synap if self._blocking else AsyncSynap
+                fetch = partial(fetch_token, url := request.get("token_url", ""))
+                token: Any = fetch if self._blocking else lambda: asyncio.to_thread(fetch)
                 self._opened[request["id"]] = kind(
-                    request["urls"], backoff=(0.01, 0.1), exact_values=True, **seconds(request, "timeout")
+                    request["urls"], token=token if url else None, backoff=(0.01, 0.1), exact_values=True, **seconds(request, "timeout")
                 )
             case "close":
                 await self._call(self._opened[request["target"]].close)
@@ -167,6 +176,10 @@ class Adapter:
                 return received[0].text if received else None
             case "echo":
                 return await self._echo(client, request["via"], request["name"], native(value))
+            case "outage":
+                return outage.code if (outage := client.outage) else None
+            case "renew":
+                await self._call(client.renew_token)
             case "push":
                 await self._call(lambda: client.lists.add_last(key, value))
             case "publish":

@@ -133,6 +133,10 @@ export class Calls implements LinkUser {
     for (const call of sent) this.#interrupted(call, error);
   }
 
+  refused(error: SynapError): void {
+    this.stopped(error);
+  }
+
   stopped(error: SynapError): void {
     clearTimeout(this.#pause);
     this.#pause = undefined;
@@ -282,10 +286,10 @@ export class Calls implements LinkUser {
     }
     if (/^(LEADER_LOST|CONNECTION_LOST)$/.test(error.code)) {
       this.#interrupted(call, error);
-    } else if (PASSING.test(error.code) || (call.doubt && error.retryIsSafe)) {
-      call.sent = false;
     } else if (call.doubt && /^(UNAUTHENTICATED|NO_PERMISSION|HOOK_REFUSED|HOOK_FAILED)$/.test(error.code)) {
       return this.#fail(call, { code: error.code, message: error.message });
+    } else if (PASSING.test(error.code) || (call.doubt && error.retryIsSafe)) {
+      call.sent = false;
     } else {
       return call.finish(error);
     }

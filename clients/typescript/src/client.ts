@@ -1,9 +1,11 @@
 import { Calls } from './calls.js';
 import type { CommandOptions } from './envelope.js';
-import { closedError } from './errors.js';
+import { type SynapError, closedError } from './errors.js';
 import { type HttpOptions, bodyOf, httpChannel, request } from './http.js';
 import { Link, type Message, type State, type StateListener } from './link.js';
 import { type SynapOptions, settingsOf } from './options.js';
+import type { OutageListener } from './outages.js';
+import { TokenRenewal } from './renewal.js';
 import { type Handler, Live, type SubscribeOptions, type Subscription, Subscriptions } from './subscription.js';
 
 const CLOSE_MS_MAX = 5_000;
@@ -16,6 +18,7 @@ export class SynapCore {
   readonly exactValues: boolean;
   readonly #link: Link;
   readonly #calls: Calls;
+  readonly #renewal: TokenRenewal;
   readonly #subscriptions = new Subscriptions();
   #closing: Promise<void> | undefined;
 
@@ -25,10 +28,11 @@ export class SynapCore {
     this.exactValues = options.exactValues ?? false;
     this.#link = new Link(settings);
     this.#calls = new Calls(overHttp ? httpChannel(settings) : this.#link);
-    this.#link.users.push(this.#subscriptions, ...(overHttp ? [] : [this.#calls]));
+    this.#renewal = new TokenRenewal(this.#link);
+    this.#link.users.push(this.#renewal, this.#subscriptions, ...(overHttp ? [] : [this.#calls]));
   }
 
-  /** The state of the WebSocket. It returns to `idle` if the server refuses the login. */
+  /** The state of the WebSocket. It returns to `idle` if the server refuses the login for good. */
   get state(): State {
     return this.#link.state;
   }
@@ -38,6 +42,22 @@ export class SynapCore {
     this.#link.listeners.add(listener);
     return () => void this.#link.listeners.delete(listener);
   };
+
+  /** The failure that the client is retrying: of its connection, a token renewal or a subscription. */
+  get outage(): SynapError | undefined {
+    return this.#link.outages.current;
+  }
+
+  /** Calls the listener when `outage` changes. The result removes the listener. */
+  readonly onOutage = (listener: OutageListener): (() => void) => {
+    this.#link.outages.listeners.add(listener);
+    return () => void this.#link.outages.listeners.delete(listener);
+  };
+
+  /** Calls the token function, and logs in with its result on the open connection. Later calls have its grants. */
+  renewToken(): Promise<void> {
+    return this.#renewal.renew();
+  }
 
   /** Opens the WebSocket in the background. */
   connect(): void {

@@ -17,6 +17,7 @@ export * from './lists.js';
 export * from './logs.js';
 export type { CallOptions, SynapOptions, WebSocketClass } from './options.js';
 export type { OrderedWorkerOptions } from './ordered-worker.js';
+export type { OutageListener } from './outages.js';
 export * from './presence.js';
 export * from './pubsub.js';
 export type { Delivery, QueueMessage, QueueWorkerOptions } from './queue-worker.js';

@@ -1,6 +1,7 @@
 import { SynapError, messageOf, notify } from './errors.js';
 import { stringifyJson } from './json.js';
 import { type Settings, backoff, tokenOf } from './options.js';
+import { Outages } from './outages.js';
 import { parseMessage } from './sources.js';
 
 export type State = 'idle' | 'connecting' | 'connected' | 'reconnecting' | 'closed';
@@ -39,6 +40,10 @@ export interface Message {
 
 /** Calls and subscriptions, which outlive a connection. */
 export interface LinkUser {
+  /** The server has accepted a token of the token function. `opened` follows. */
+  loggedIn?(token: string, answer: Answer): void;
+  /** The server has refused such a token. The link tries again with the next one. */
+  refused?(error: SynapError): void;
   opened(): void;
   /** No request of the connection will be answered. */
   lost(error: SynapError, closeCode?: number): void;
@@ -77,6 +82,7 @@ export class Link implements Channel {
   state: State = 'idle';
   error: SynapError | undefined;
   readonly listeners = new Set<StateListener>();
+  readonly outages = new Outages();
   readonly users: LinkUser[] = [];
   readonly settings: Settings;
   readonly #answers = new Map<string, (answer: Answer) => void>();
@@ -97,7 +103,7 @@ export class Link implements Channel {
 
   connect(): void {
     if (this.state !== 'idle') return;
-    this.#failures = 0;
+    this.#failures = this.#connectedAt = 0;
     this.#timer = setTimeout(() => this.#open());
     this.#enter('connecting');
   }
@@ -166,11 +172,18 @@ export class Link implements Channel {
     this.#renewsToken = !!token && typeof this.settings.token === 'function';
     if (!token && !user) return this.#connected();
     this.ask('connection.auth', token ? { token } : { user, password }, (answer) => {
-      if (answer.success) return this.#connected();
-      const error = errorOf(answer);
-      if (error.retryIsSafe || error.outcomeUnknown) this.#lose(error.message);
-      else this.stop('idle', error);
+      if (!answer.success) return this.#loginFailed(errorOf(answer));
+      if (token && this.#renewsToken) for (const each of this.users) each.loggedIn?.(token, answer);
+      this.#connected();
     });
+  }
+
+  #loginFailed(error: SynapError): void {
+    if (error.retryIsSafe || error.outcomeUnknown) return this.#lose(error.message);
+    if (!this.#renewsToken || !this.#connectedAt || error.code === 'HOOK_REFUSED') return this.stop('idle', error);
+    // The function has worked before. While its backend is down, it can return an expired token or an error page.
+    for (const user of this.users) user.refused?.(error);
+    this.#reconnect(error);
   }
 
   #connected(): void {
@@ -224,11 +237,15 @@ export class Link implements Channel {
   }
 
   #lose(reason: string, closeCode?: number): void {
-    const { servers, backoffMaxMs } = this.settings;
     const wasOpen = this.state === 'connected';
     const code = wasOpen ? 'CONNECTION_LOST' : 'NOT_CONNECTED';
     const text = `${wasOpen ? 'lost the' : 'no'} connection to ${this.#server}: ${reason}`;
-    const error = new SynapError(code, text, { retryIsSafe: true });
+    this.#reconnect(new SynapError(code, text, { retryIsSafe: true }), closeCode);
+  }
+
+  #reconnect(error: SynapError, closeCode?: number): void {
+    const { servers, backoffMaxMs } = this.settings;
+    const wasOpen = this.state === 'connected';
     this.#drop();
     // A server that accepts connections and closes them at once gets growing pauses too.
     if (wasOpen && Date.now() - this.#connectedAt > backoffMaxMs) this.#failures = 0;
@@ -253,6 +270,8 @@ export class Link implements Channel {
   #enter(state: State, error?: SynapError): void {
     this.state = state;
     this.error = error;
+    if (error && state === 'reconnecting') this.outages.begin(this, error);
+    else this.outages.end(this);
     for (const listener of [...this.listeners]) notify(listener, state, error);
   }
 }

@@ -6,7 +6,7 @@ export type WebSocketClass = new (url: string, protocol: string) => { send(text:
 export interface SynapOptions {
   /** The server, or several members of a cluster. Default: `http://127.0.0.1:15500`. */
   url?: string | readonly string[];
-  /** An API key or a token. A function is called for each connection and each HTTP request. */
+  /** An API key or a token. A function is called for each connection, each HTTP request, and before its token expires. */
   token?: string | (() => string | Promise<string>);
   user?: string;
   password?: string;
@@ -102,7 +102,10 @@ export async function tokenOf({ token }: Settings): Promise<string | undefined> 
 }
 
 /** The pause after this many failures in a row. */
-export function backoff({ backoffMinMs, backoffMaxMs }: Settings, failures: number): number {
+export function backoff(
+  { backoffMinMs, backoffMaxMs }: Pick<Settings, 'backoffMinMs' | 'backoffMaxMs'>,
+  failures: number,
+): number {
   return (Math.min(backoffMaxMs, backoffMinMs * 2 ** failures) * (1 + Math.random())) / 2;
 }
 

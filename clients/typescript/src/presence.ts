@@ -3,6 +3,7 @@ import type { CommandOptions } from './envelope.js';
 import { SynapError } from './errors.js';
 import { pages } from './fields.js';
 import type { Message } from './link.js';
+import { reload } from './reload.js';
 import type { Handler, SubscribeOptions, Subscription } from './subscription.js';
 import { embedded } from './values.js';
 
@@ -38,20 +39,23 @@ export class Presence {
     const { onMembers, onOpen } = options;
     const info = embedded(options.info, this.#synap);
     let members = new Map<string, Member<I>>();
-    let closed = false;
-    const show = () => (closed || options.signal?.aborted ? undefined : onMembers?.([...members.values()]));
-    const reload = async () => {
-      try {
-        members = new Map((await this.list<I>(room)).map((each) => [each.member, each]));
-      } catch (error) {
+    const closed = new AbortController();
+    const signal = options.signal ? AbortSignal.any([options.signal, closed.signal]) : closed.signal;
+    const show = () => (signal.aborted ? undefined : onMembers?.([...members.values()]));
+    const read = () =>
+      this.list<I>(room).catch((error: unknown) => {
         // The next connection reloads the members.
-        if (error instanceof SynapError && this.#synap.state !== 'connected') return;
+        if (error instanceof SynapError && this.#synap.state !== 'connected') return undefined;
         throw error;
-      }
+      });
+    const load = async () => {
+      const all = await reload(read, signal);
+      if (!all) return;
+      members = new Map(all.map((each) => [each.member, each]));
       return show();
     };
     const onMessage = (message: Message & Member<I>) => {
-      if (message.type === 'presence') return reload();
+      if (message.type === 'presence') return load();
       if (message.type === 'join') members.set(message.member, { member: message.member, info: message.info });
       else members.delete(message.member);
       return show();
@@ -59,7 +63,7 @@ export class Presence {
     const joined = this.#synap.subscribe('presence.join', { room, member, info, watch: !!onMembers }, onMessage, {
       ...options,
       onOpen: async (answer) => {
-        if (onMembers) await reload();
+        if (onMembers) await load();
         return onOpen?.(answer);
       },
     });
@@ -68,7 +72,7 @@ export class Presence {
         return joined.ready;
       },
       close() {
-        closed = true;
+        closed.abort();
         joined.close();
       },
     };

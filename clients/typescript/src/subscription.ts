@@ -171,6 +171,7 @@ export class Live implements Subscription {
       this.#link.tell('subscription.close', { subscription: this.#name });
     this.#closed = true;
     this.#inbox = [];
+    this.#link.outages.end(this);
     this.detach();
     this.#registry.all.delete(this);
     this.#options.signal?.removeEventListener('abort', this.#abort);
@@ -208,6 +209,7 @@ export class Live implements Subscription {
     if (!answer.success) return this.#ended(errorOf(answer));
     this.#isOpen = true;
     this.#isLimited = false;
+    this.#link.outages.end(this);
     warnOfIgnored(this.#command, answer);
     const opened = answer.payload as Opened & Record<string, unknown>;
     const positions = opened.partitions ?? [opened];
@@ -242,6 +244,7 @@ export class Live implements Subscription {
     this.#isLimited ||= limited;
     if (limited || error.retryIsSafe || error.code === 'LEADER_LOST') {
       this.#retry = setTimeout(() => this.open(), backoff(this.#link.settings, this.#failures++));
+      this.#link.outages.begin(this, error);
     } else {
       this.#registry.all.delete(this);
       this.#enqueue(() => this.fail(error));

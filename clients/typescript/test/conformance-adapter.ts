@@ -20,7 +20,9 @@ import {
 type Texts = Record<'op' | 'key' | 'queue' | 'room' | 'group' | 'channel' | 'name' | 'via' | 'outcome', string>;
 type Numbers = Record<'id' | 'client' | 'target' | 'call' | 'timeout_ms' | 'wait_ms', number>;
 type WorkerNumbers = Record<'concurrency' | 'lease_ms' | 'lease_max_ms' | 'grace_ms', number>;
-type Request = Texts & Numbers & Partial<WorkerNumbers> & { urls: string[]; args: object; value: unknown };
+type Request = Texts &
+  Numbers &
+  Partial<WorkerNumbers> & { urls: string[]; token_url?: string; args: object; value: unknown };
 type Kind = 'text' | 'bytes' | 'json';
 
 const cycle: unknown[] = [];
@@ -168,6 +170,12 @@ async function open(
   await subscription.ready;
 }
 
+async function fetchToken(url: string): Promise<string> {
+  const response = await fetch(url);
+  if (!response.ok) throw new Error(`the backend returned ${response.status}`);
+  return response.text();
+}
+
 function execute(request: Request, call: CommandOptions): unknown {
   const { id, key, queue, room, value } = request;
   const synap = resources.get(request.client) as Synap;
@@ -176,8 +184,11 @@ function execute(request: Request, call: CommandOptions): unknown {
     natives: () => Object.keys(NATIVES),
     connect() {
       const options = { url: request.urls, timeoutMs: request.timeout_ms, backoffMinMs: 10, backoffMaxMs: 100 };
-      resources.set(id, new Synap({ ...options, exactValues: true }));
+      const token = request.token_url ? fetchToken.bind(null, request.token_url) : undefined;
+      resources.set(id, new Synap({ ...options, token, exactValues: true }));
     },
+    renew: () => synap.renewToken(),
+    outage: () => synap.outage?.code,
     close: () => resources.get(request.target)?.close(),
     cancel: () => controllers.get(request.target)?.abort(),
     command: () => synap.command(request.name, request.args, call),

@@ -14,9 +14,8 @@ from ._runtime import call_token_source
 from ._sockets import AsyncStream
 
 
-async def login(options: Options) -> dict[str, str]:
-    """Returns the header with the credentials."""
-    return options.login(await call_token_source(options.token) if callable(options.token) else options.token)
+async def current_token(options: Options) -> str | None:
+    return await call_token_source(options.token) if callable(options.token) else options.token
 
 
 async def request(
@@ -33,7 +32,7 @@ async def request(
     target = quote(path, safe="/%?&=:+,*@")
     if named := {name: str(v).lower() if isinstance(v, bool) else v for name, v in arguments(query).items()}:
         target += ("&" if "?" in target else "?") + urlencode(named, doseq=True, quote_via=quote)
-    sent = await login(options)
+    sent = options.login(await current_token(options))
     content = None
     if body is not None:
         sent["Content-Type"] = "application/octet-stream" if isinstance(body, Binary) else "application/json"

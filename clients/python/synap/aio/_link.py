@@ -18,7 +18,8 @@ from .._sources import SOURCE
 from .._values import Fields
 from .._websocket import Handshake, NoLeaderError, ProtocolError, RefusedError, TooLargeError, WebSocket
 from ..errors import InvalidRequestError, SynapError, UnavailableError
-from ._http import login
+from ._http import current_token
+from ._renewal import AsyncRenewal
 from ._runtime import AsyncCondition, AsyncFlag, AsyncTask
 from ._sockets import AsyncPump, AsyncStream
 
@@ -48,6 +49,7 @@ class AsyncLink:
         self._changed = AsyncCondition(self.lock)
         self._pump = AsyncPump(self.lock)
         self.calls = Calls(self._calls_changed, self.options.backoff, self.options.message_bytes_max)
+        self.renewal = AsyncRenewal(self.options, self.lock, self.send)
         self.feeds: dict[Feed[Any], None] = {}
         self.routes: dict[str, Feed[Any]] = {}
         """The subscriptions of the present connection, by their names."""
@@ -55,6 +57,7 @@ class AsyncLink:
         self.websocket: WebSocket | None = None
         self._closing = self.state == "closed"
         self._reason = "the first connection attempt is pending"
+        self._outage: SynapError | None = None
         self._task: AsyncTask | None = None
         self._answered = self._worker_stopped = False
 
@@ -143,6 +146,18 @@ class AsyncLink:
             return UnavailableError("TOO_MANY_IN_FLIGHT", "too many calls are in flight")
         return call.last_refusal or UnavailableError("DEADLINE_PASSED", f"{call.name} got no answer in time")
 
+    def outage(self) -> SynapError | None:
+        with self.lock:
+            errors = (self._outage, self.renewal.outage, *(feed._outage for feed in self.feeds))
+            return None if self.state in ("idle", "closed") else next(filter(None, errors), None)
+
+    async def renew_token(self, timeout: float) -> None:
+        if not callable(self.options.token):
+            raise ValueError("renew_token needs a function as the option token")
+        with self.lock:
+            self.start()
+        await self.renewal.renew(timeout)
+
     def worker_stopped(self) -> None:
         """Ends the worker's long poll before any later call is sent. It takes no lock, for signal handlers."""
         self._worker_stopped = True
@@ -179,6 +194,7 @@ class AsyncLink:
         self._tell("closed")
 
     def _fail_all(self, error: SynapError) -> None:
+        self.renewal.fail_requests(error)
         for call in list(self.calls.open.values()):
             self.calls.fail(call, type(error)(error.code, error.message, error.status))
 
@@ -213,18 +229,22 @@ class AsyncLink:
                 with self._changed:
                     await self._changed.wait_for(lambda: self.state == "closed", pause(rounds, self.options.backoff))
 
-    async def _connect(self, endpoint: Endpoint, first: bool) -> tuple[AsyncStream, WebSocket] | None:
+    async def _connect(self, endpoint: Endpoint, first: bool) -> tuple[AsyncStream, WebSocket, str | None] | None:
         timeout = self.options.connect_timeout
         try:
-            handshake = Handshake(endpoint, await login(self.options))
+            token = await current_token(self.options)
+            handshake = Handshake(endpoint, self.options.login(token))
             stream = await AsyncStream.open(endpoint, timeout)
             try:
-                return stream, await stream.exchange(handshake.request, handshake.feed, timeout)
+                return stream, await stream.exchange(handshake.request, handshake.feed, timeout), token
             except BaseException:
                 stream.close()
                 raise
         except Exception as failure:
             self._reason = f"cannot connect to {endpoint}: {failure}".strip()
+            self._outage = (
+                failure if isinstance(failure, SynapError) else UnavailableError("NOT_CONNECTED", self._reason)
+            )
             expected = isinstance(failure, OSError | http.client.HTTPException | SynapError)
             log.log(logging.WARNING if first else logging.DEBUG, "%s", self._reason, exc_info=not expected)
             if isinstance(failure, InvalidRequestError):
@@ -233,11 +253,12 @@ class AsyncLink:
                     self._fail_all(failure)
             return None
 
-    async def _use(self, stream: AsyncStream, websocket: WebSocket, endpoint: Endpoint) -> bool:
+    async def _use(self, stream: AsyncStream, websocket: WebSocket, token: str | None, endpoint: Endpoint) -> bool:
         """Uses a connection until it ends. Returns whether its server should be tried again first."""
         with self.lock:
             self.websocket = websocket
-            self._answered = False
+            self._answered, self._outage = False, None
+            self.renewal.connected(token)
             for feed in self.feeds:
                 feed._open()
         log.info("connected to %s", endpoint)
@@ -255,6 +276,8 @@ class AsyncLink:
             with self.lock:
                 stream.close(websocket.closing_frame(failure.code if isinstance(failure, ProtocolError) else 1000))
                 self.websocket = None
+                self._outage = UnavailableError("CONNECTION_LOST", self._reason)
+                self.renewal.disconnected()
                 self.routes.clear()
                 if isinstance(failure, TooLargeError):
                     self.calls.too_large(str(failure))

@@ -11,6 +11,7 @@ from .._options import Endpoint, Options
 from .._sources import SOURCE
 from .._values import Fields, Json, arguments, millis
 from ..codec import TEXT
+from ..errors import SynapError
 from . import _http
 from ._caller import AsyncCaller
 from ._link import AsyncLink, State
@@ -115,6 +116,15 @@ class AsyncSynap:
     async def connect(self) -> None:
         """Waits for a connection, to find a wrong address or password when the program starts."""
         await self._call("subscription.list")
+
+    async def renew_token(self) -> None:
+        """Calls the token function, and logs in with its result on the open connection. Later calls have its grants."""
+        await self._call.link.renew_token(self._call.timeout)
+
+    @property
+    def outage(self) -> SynapError | None:
+        """The failure that the client is retrying: of its connection, a token renewal or a subscription."""
+        return self._call.link.outage()
 
     @property
     def state(self) -> State:

@@ -1,6 +1,7 @@
 // The entry point `synap-client/react`. The main entry point does not import it.
 import { useEffect, useState, useSyncExternalStore } from 'react';
 import type { SynapCore } from '../client.js';
+import type { SynapError } from '../errors.js';
 import type { State } from '../link.js';
 import type { Rooms } from '../rooms.js';
 import { type RoomState, watchRoom } from './room.js';
@@ -23,6 +24,15 @@ export function useConnection(synap: Pick<SynapCore, 'state' | 'onState'>): Stat
     synap.onState,
     () => synap.state,
     () => 'idle',
+  );
+}
+
+/** The failure that the client is retrying, if there is one. */
+export function useOutage(synap: Pick<SynapCore, 'outage' | 'onOutage'>): SynapError | undefined {
+  return useSyncExternalStore(
+    synap.onOutage,
+    () => synap.outage,
+    () => undefined,
   );
 }
 

@@ -1,7 +1,7 @@
 import { SynapError, positive } from '../errors.js';
 import type { RoomEvent } from '../events.js';
+import { reload } from '../reload.js';
 import type { EventPage, Rooms } from '../rooms.js';
-import { pause } from '../worker.js';
 
 export interface RoomState<T = unknown> {
   events: readonly RoomEvent<T>[];
@@ -10,8 +10,6 @@ export interface RoomState<T = unknown> {
   /** Why the subscription has ended. */
   error: SynapError | undefined;
 }
-
-const RETRY_MS = 1_000;
 
 /** Reports the last events of a room after each change. The result ends that. */
 export function watchRoom<T>(
@@ -43,15 +41,8 @@ export function watchRoom<T>(
 
   /** Live events wait for it, so none is missed between the read and the subscription. */
   async function load(): Promise<void> {
-    while (!signal.aborted) {
-      try {
-        events = await readLast();
-        return void show();
-      } catch (error) {
-        if (!(error instanceof SynapError && error.retryIsSafe)) throw error;
-        await pause(RETRY_MS, signal);
-      }
-    }
+    events = await reload(readLast, signal);
+    show();
   }
 
   const add = (event: RoomEvent<T>) => {
@@ -64,7 +55,10 @@ export function watchRoom<T>(
     signal,
     onOpen: () => events ?? load(),
     onGap: load,
-    onError: (error) => show(error.cause instanceof SynapError ? error.cause : error),
+    onError(error) {
+      show(error.cause instanceof SynapError ? error.cause : error);
+      stop.abort();
+    },
   });
   return () => stop.abort();
 }
