@@ -13,6 +13,8 @@ from scenario import Error, Failure, Json
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 START_SECONDS_MAX = 180
+ADMIN_KEY = "the-key-of-the-conformance-suite"
+"""A server without accounts ignores it."""
 
 _OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -59,12 +61,17 @@ class Server:
             await asyncio.sleep(0.1)
         raise Failure(f"{self.name} refuses {name}: {result}")
 
+    async def issue_token(self, user: str, seconds: int, permissions: Json) -> str:
+        body = json.dumps({"username": user, "expires_in_seconds": seconds, "permissions": permissions}).encode()
+        return str((await asyncio.to_thread(self._request, "/api/v1/auth/tokens", body))["token"])
+
     async def cluster_status(self) -> Json:
         return await asyncio.to_thread(self._request, "/api/v1/cluster", None)
 
     def _request(self, path: str, body: bytes | None) -> Json:
         url = f"http://127.0.0.1:{self.port}{path}"
-        with _OPENER.open(urllib.request.Request(url, body, {"Content-Type": "application/json"}), timeout=60) as reply:
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {ADMIN_KEY}"}
+        with _OPENER.open(urllib.request.Request(url, body, headers), timeout=60) as reply:
             return json.load(reply)
 
 

@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass, field
 
 from adapter import Adapter
+from backend import Backend, User
 from proxy import Proxy
 from scenario import (
     Error,
@@ -38,6 +39,7 @@ class Site:
     servers: list[Server]
     timeout: float
     """Seconds after which a step has failed."""
+    backend: Backend | None = None
     failed_over: asyncio.Event = field(default_factory=asyncio.Event)
     repeat_pause: float = 0.02
 
@@ -51,6 +53,7 @@ class Run:
         self.awaits_failover = asyncio.Event()
         """Also set when the run has ended."""
         self._variables: dict[str, Json] = {"name": f"c{secrets.token_hex(6)}"}
+        self._user = User(site.deployment.members[-1])
         self._expected: str | None = None
         self._last: Json = None
         self._opened: list[int] = []
@@ -67,7 +70,8 @@ class Run:
         mover = self.site.deployment.mover
         migrations = asyncio.create_task(self._migrate(mover)) if mover else None
         try:
-            self._variables["client"] = await self._call("connect")
+            if not self.scenario.has("login"):
+                self._variables["client"] = await self._call("connect")
             for step in self.scenario.steps:
                 if mover and not self.scenario.has("timing"):
                     # Without a delay, most scenarios would end before their first migration.
@@ -127,7 +131,7 @@ class Run:
     async def _act(self, action: str) -> Json:
         verb, _, rest = action.partition(" ")
         if method := getattr(self, "do_" + verb.replace("-", "_"), None):
-            if verb in ("start", "repeat", "until-ok", "if-failed"):
+            if verb in ("start", "repeat", "until-ok", "eventually", "if-failed"):
                 return await method(rest)
             positional, named = parse_arguments(rest)
             return await method(*positional, **named)
@@ -200,6 +204,10 @@ class Run:
         """Repeats a request until it succeeds."""
         return await self._poll(lambda: self._call(action), lambda result: not isinstance(result, Error))
 
+    async def do_eventually(self, action: str) -> Json:
+        """Repeats a request until the result is the expected one."""
+        return await self._poll(lambda: self._call(action), self._is_expected)
+
     async def do_repeat(self, action: str) -> int:
         """Repeats a request until `stop`, one at a time. `$i` counts from 1."""
         results: list[Json] = []
@@ -270,6 +278,28 @@ class Run:
     async def do_handled(self, worker: int) -> list[str]:
         """The distinct messages of `handle`."""
         return sorted(self._handled[worker])
+
+    # --- the application's backend ---
+
+    async def do_login(self) -> None:
+        """Creates the scenario's client, with a token function that asks the backend."""
+        backend, name = self.site.backend, self._variables["name"]
+        assert backend
+        backend.users[name] = self._user
+        self._variables["client"] = await self._call(f"connect token_url={backend.url}/{name}")
+
+    async def do_grant(self, *resources: str, seconds: int = 900, count: int = 1) -> None:
+        """Sets what further tokens can read, and their lifetime. `$i` counts from 1 to `count`."""
+        self._user.resources = [each.replace("$i", str(i + 1)) for each in resources for i in range(count)]
+        self._user.seconds = seconds
+
+    async def do_backend(self, tokens: str = "up", hook: int = 204) -> None:
+        """Sets how the backend answers the token function and the hook."""
+        self._user.tokens, self._user.hook = tokens, hook
+
+    async def do_issued(self, tokens: int) -> None:
+        """Waits until the backend has issued this many tokens."""
+        await _wait_until(lambda: self._user.issued >= tokens)
 
     # --- the servers and the network ---
 

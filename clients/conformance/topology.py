@@ -1,15 +1,17 @@
 """The deployments on which the scenarios run. docs/reference/topologies.md describes them."""
 
 import asyncio
+import base64
 import binascii
 import re
+import secrets
 from collections.abc import AsyncIterator
 from contextlib import ExitStack, asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
 from scenario import Error, Failure
-from servers import CHECKOUT, Server, await_leader, cluster, single_server
+from servers import ADMIN_KEY, CHECKOUT, Server, await_leader, cluster, single_server
 
 TOPOLOGIES = ("single", "event-loops", "follower", "sharded")
 _SLOTS, _SLOTS_PER_SHARD = 16_384, 256
@@ -57,12 +59,14 @@ class Deployment:
 
 
 @asynccontextmanager
-async def deploy(topology: str, folder: Path, for_failover: bool) -> AsyncIterator[Deployment]:
+async def deploy(topology: str, folder: Path, for_failover: bool, hook_url: str = "") -> AsyncIterator[Deployment]:
     """Starts the servers, and waits until they take writes. A failover needs three members in any topology."""
     folder.mkdir()
     settings = ["server.event_loops=4"] if topology == "event-loops" else []
     if for_failover:
         settings.append("logs.enabled=false")
+    if hook_url:
+        settings += _accounts_and_hook(folder, hook_url)
     with ExitStack() as running:
         if topology in ("single", "event-loops") and not for_failover:
             server = running.enter_context(single_server(folder, settings))
@@ -79,6 +83,17 @@ async def deploy(topology: str, folder: Path, for_failover: bool) -> AsyncIterat
         yield Deployment(topology, sorted(members, key=lambda member: member is leader), mover)
         if mover:
             print(f"shards have migrated {mover.moves} times")
+
+
+def _accounts_and_hook(folder: Path, hook_url: str) -> list[str]:
+    (folder / "key").write_text(ADMIN_KEY)
+    (folder / "secret").write_bytes(b"whsec_" + base64.b64encode(secrets.token_bytes(32)))
+    return [
+        f"auth.admin_key_file={folder / 'key'}",
+        f"realtime.hook_url={hook_url}/",
+        f"realtime.secret_file={folder / 'secret'}",
+        "realtime.namespaces={hooked.: {subscribe_hook: true}}",
+    ]
 
 
 async def _add_group(leader: Server, empty: Server) -> None:
