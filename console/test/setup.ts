@@ -46,8 +46,8 @@ export default async function setup(project: TestProject): Promise<() => Promise
     '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
   ];
   const settings = ['--set', 'logs.webhook_hosts=127.0.0.1', '--set', 'replay.allowed_hosts=127.0.0.1'];
-  // The recipe of the outage and the screenshots start their own servers.
-  const hasOwnServers = process.env.OUTAGE_FOLDER || project.vite.config.mode === 'screenshots';
+  // The recipes and the screenshots start their own servers.
+  const hasOwnServers = process.env.OUTAGE_FOLDER || ['nightly', 'screenshots'].includes(project.vite.config.mode);
   const server = hasOwnServers ? undefined : await startServer({ args: settings });
   const { url = 'http://127.0.0.1', respPort = 0 } = server ?? {};
   const browser = await chromium.launchServer({ executablePath, args, host: '127.0.0.1' });
