@@ -8,7 +8,6 @@ import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.http.HttpMethod;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
 /** Writes errors as RFC 9457 problems, and in the form of the hivellm/synap-compatible API. Thread-safe. */
@@ -71,7 +70,9 @@ final class ProblemDetailsWriter {
 
     /** Writes a stream without events, because an {@code EventSource} never reconnects after an error status. */
     private static void writeReconnect(HttpServerExchange exchange, ErrorCode code) {
-        int delayMillis = ThreadLocalRandom.current().nextInt(RECONNECT_MILLIS_MIN, RECONNECT_MILLIS_MAX);
+        // The microseconds of the arrival time are the jitter.
+        long delayMillis = RECONNECT_MILLIS_MIN
+                + Math.floorMod(exchange.startNanos() / 1_000, RECONNECT_MILLIS_MAX - RECONNECT_MILLIS_MIN);
         exchange.setContentType(HeaderNames.EVENT_STREAM)
                 .addResponseHeader(HeaderNames.CACHE_CONTROL, HeaderNames.NO_STORE_NO_TRANSFORM)
                 .out()

@@ -24,6 +24,7 @@ class CliCommandCoverageTest {
         auth.me                      user me
         auth.password                user password
         auth.token                   command
+        auth.disconnect              command
         benchmark.cancel             benchmark cancel
         benchmark.get                benchmark show
         benchmark.list               benchmark list
