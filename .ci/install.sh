@@ -76,6 +76,7 @@ install_peers() {
     from_debian maven:mvn redis-server redis-tools:redis-cli memcached nats-server "${browsers[@]}" prometheus:promtool \
         python3-redis python3-celery python3-rq
     install_python
+    from_npm tests/oidc
     from_conda mailpit mailpit=1.30.1
     # For the commands that Redis 7.0 lacks.
     from_conda valkey-server valkey-server=9.1.0

@@ -51,10 +51,10 @@ final class AccountAuthenticatorTest {
     @Test
     void adminKeyHasFullAccessAndIsNotPersisted() {
         try (AccountFixture lab = AccountFixture.of(Optional.of("0123456789abcdef"), true)) {
-            ClientIdentity admin = lab.accounts.bearer("0123456789abcdef", HOME);
+            ClientIdentity admin = lab.bearer("0123456789abcdef", HOME);
             assertThat(admin.permissions().isUnlimited()).isTrue();
             assertThat(lab.store.all()).isEmpty();
-            assertThat(errorOf(() -> lab.accounts.bearer("0123456789abcdeF", HOME)))
+            assertThat(errorOf(() -> lab.bearer("0123456789abcdeF", HOME)))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
     }
@@ -206,11 +206,11 @@ final class AccountAuthenticatorTest {
     void apiKeyHasAtMostThePermissionsOfItsOwner() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "writer");
-            ClientIdentity whole = lab.accounts.bearer(key(lab, "ann").secret(), HOME);
+            ClientIdentity whole = lab.bearer(key(lab, "ann").secret(), HOME);
             ClientIdentity part =
-                    lab.accounts.bearer(key(lab, "ann", grant("kv", "read")).secret(), HOME);
+                    lab.bearer(key(lab, "ann", grant("kv", "read")).secret(), HOME);
             ClientIdentity more =
-                    lab.accounts.bearer(key(lab, "ann", grant("*", "admin")).secret(), HOME);
+                    lab.bearer(key(lab, "ann", grant("*", "admin")).secret(), HOME);
             assertThat(whole.user()).isEqualTo("ann");
             assertThat(mayWrite(whole)).isTrue();
             assertThat(mayRead(part)).isTrue();
@@ -233,13 +233,13 @@ final class AccountAuthenticatorTest {
                     TEST, new NewKey("ci", "root", List.of(), List.of(CidrRange.of("10.0.0.0/8")), 60)));
             assertThat(key.secret()).startsWith("synap_");
             assertThat(lab.store.all().toString()).doesNotContain(key.secret());
-            ClientIdentity client = lab.accounts.bearer(key.secret(), "10.1.2.3");
+            ClientIdentity client = lab.bearer(key.secret(), "10.1.2.3");
             assertThat(client.isValid()).isTrue();
-            assertThat(errorOf(() -> lab.accounts.bearer(key.secret(), "11.1.2.3")))
+            assertThat(errorOf(() -> lab.bearer(key.secret(), "11.1.2.3")))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
             lab.clock.advance(Duration.ofSeconds(60));
             assertThat(client.isValid()).isFalse();
-            assertThat(errorOf(() -> lab.accounts.bearer(key.secret(), "10.1.2.3")))
+            assertThat(errorOf(() -> lab.bearer(key.secret(), "10.1.2.3")))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
     }
@@ -247,9 +247,9 @@ final class AccountAuthenticatorTest {
     @Test
     void tokenIsInvalidatedWhenIssuingKeyExpires() {
         try (AccountFixture own = AccountFixture.withAdministrator()) {
-            ClientIdentity key = own.accounts.bearer(own.key(List.of(grant("kv", "read")), 10), HOME);
+            ClientIdentity key = own.bearer(own.key(List.of(grant("kv", "read")), 10), HOME);
             String token = own.accounts.issueScopedToken(key, HOME, "visitor", List.of(grant("kv", "read")), 600);
-            ClientIdentity visitor = own.accounts.bearer(token, HOME);
+            ClientIdentity visitor = own.bearer(token, HOME);
             assertThat(mayRead(visitor)).isTrue();
             own.clock.advance(Duration.ofSeconds(10));
             assertThat(visitor.isValid()).isFalse();
@@ -262,12 +262,12 @@ final class AccountAuthenticatorTest {
             lab.user("ann", "writer");
             CreatedKey first = key(lab, "ann");
             CreatedKey second = key(lab, "ann");
-            ClientIdentity client = lab.accounts.bearer(first.secret(), HOME);
+            ClientIdentity client = lab.bearer(first.secret(), HOME);
             await(lab.accountWriter.removeKey(TEST, first.key().id()));
             assertThat(client.isValid()).isFalse();
             await(lab.accountWriter.removeUser(TEST, "ann"));
             assertThat(lab.store.all()).containsOnlyKeys("user/root");
-            assertThat(errorOf(() -> lab.accounts.bearer(second.secret(), HOME)))
+            assertThat(errorOf(() -> lab.bearer(second.secret(), HOME)))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
     }

@@ -1,5 +1,6 @@
 package io.synap.server.control.account;
 
+import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.synap.protocol.command.Permission;
@@ -126,6 +127,11 @@ public final class AccountFixture implements AutoCloseable {
                 .isThrownBy(call)
                 .actual()
                 .code();
+    }
+
+    /** Authenticates a key or token, which needs no fetch here. */
+    public ClientIdentity bearer(String credential, String address) {
+        return Objects.requireNonNull(accounts.bearer(credential, address));
     }
 
     @Override

@@ -34,12 +34,12 @@ final class JwtCodecTest {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "writer");
             String token = lab.accounts.issueSessionToken(lab.login("ann"), HOME, 60);
-            ClientIdentity ann = lab.accounts.bearer(token, HOME);
+            ClientIdentity ann = lab.bearer(token, HOME);
             assertThat(ann.user()).isEqualTo("ann");
             assertThat(mayWrite(ann)).isTrue();
             await(lab.accountWriter.setPassword(TEST, "ann", "another horse"));
             assertThat(ann.isValid()).isFalse();
-            assertThat(errorOf(() -> lab.accounts.bearer(token, HOME))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+            assertThat(errorOf(() -> lab.bearer(token, HOME))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
     }
 
@@ -48,9 +48,9 @@ final class JwtCodecTest {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             CreatedKey key = await(lab.accountWriter.createKey(
                     TEST, new NewKey("chat", "", List.of(grant("stream:room-*", "read")), List.of(), 0)));
-            ClientIdentity backend = lab.accounts.bearer(key.secret(), HOME);
+            ClientIdentity backend = lab.bearer(key.secret(), HOME);
             String token = lab.accounts.issueScopedToken(backend, HOME, "visitor 7", List.of(grant("*", "*")), 60);
-            ClientIdentity visitor = lab.accounts.bearer(token, HOME);
+            ClientIdentity visitor = lab.bearer(token, HOME);
             assertThat(visitor.user()).isEqualTo("visitor 7");
             assertThat(AccountAuthenticator.selfManagedAccountOf(visitor)).isEmpty();
             assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.READ))
@@ -74,9 +74,9 @@ final class JwtCodecTest {
             lab.user("anna", read);
             ClientIdentity anna = lab.login("anna");
             ClientIdentity own =
-                    lab.accounts.bearer(lab.accounts.issueScopedToken(anna, HOME, "anna", List.of(read), 60), HOME);
+                    lab.bearer(lab.accounts.issueScopedToken(anna, HOME, "anna", List.of(read), 60), HOME);
             ClientIdentity other =
-                    lab.accounts.bearer(lab.accounts.issueScopedToken(anna, HOME, "eve", List.of(read), 60), HOME);
+                    lab.bearer(lab.accounts.issueScopedToken(anna, HOME, "eve", List.of(read), 60), HOME);
             assertThat(mayWriteAs(own, "anna")).isTrue();
             assertThat(mayWriteAs(own, "eve")).isFalse();
             assertThat(mayWriteAs(other, "eve")).isFalse();
@@ -94,7 +94,7 @@ final class JwtCodecTest {
     @Test
     void tokenSignedExternallyWithSharedSecretIsAccepted() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            ClientIdentity visitor = lab.accounts.bearer(signed(lab, 0, 60, "root", GRANTS), HOME);
+            ClientIdentity visitor = lab.bearer(signed(lab, 0, 60, "root", GRANTS), HOME);
             assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.WRITE))
                     .isTrue();
             assertThat(visitor.permissions().allowsAny(PermissionDomain.KV, Permission.READ))
@@ -110,8 +110,7 @@ final class JwtCodecTest {
     @Test
     void expiredFutureDatedOrTooLongLivedTokensAreRejected() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            assertThat(lab.accounts
-                            .bearer(signed(lab, 20, 80, "ann", GRANTS), HOME)
+            assertThat(lab.bearer(signed(lab, 20, 80, "ann", GRANTS), HOME)
                             .isValid())
                     .as("the clock of the other machine is ahead")
                     .isTrue();
@@ -128,8 +127,7 @@ final class JwtCodecTest {
             String header = "{\"alg\":\"HS256\"}";
             long now = lab.clock.millis() / 1000;
             String content = "{\"sub\":\"ann\",\"iat\":%d,\"exp\":%d,\"grants\":%s}".formatted(now, now + 60, GRANTS);
-            assertThat(lab.accounts
-                            .bearer(signed(header, content, SECRET), HOME)
+            assertThat(lab.bearer(signed(header, content, SECRET), HOME)
                             .isValid())
                     .isTrue();
             refuses(lab, signed(header, content, "another secret of enough characters"));
@@ -149,7 +147,7 @@ final class JwtCodecTest {
     }
 
     private static void refuses(AccountFixture lab, String token) {
-        assertThat(errorOf(() -> lab.accounts.bearer(token, HOME))).as(token).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+        assertThat(errorOf(() -> lab.bearer(token, HOME))).as(token).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
     }
 
     /** A token whose times are seconds from now. */

@@ -256,7 +256,7 @@ class TokenRenewalTest {
     @Test
     void expiredRevocationsAreDeletedAndOtherClientsKeepTheirCompiledPermissions() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            var bystander = lab.accounts.bearer(lab.tokenFor("gus", 600), "");
+            var bystander = lab.bearer(lab.tokenFor("gus", 600), "");
             var compiled = bystander.permissions();
 
             for (String user : List.of("first", "second")) {

@@ -271,7 +271,7 @@ final class NarrowGrantTest {
             for (String room : List.of("orders/2", "hall/0")) {
                 var _ = admin.rooms().blocking().getOrCreate(room);
                 assertThatThrownBy(() -> client.rooms().blocking().read(room, ReadOptions.from(From.first())))
-                        .hasMessageContaining("read on stream:" + room);
+                        .hasMessageContaining("watch on stream:" + room);
             }
         }
     }

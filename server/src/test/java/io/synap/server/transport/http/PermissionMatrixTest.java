@@ -192,7 +192,7 @@ class PermissionMatrixTest {
         String signed = lab.key(List.of(PermissionGrant.of("admin:mine*", List.of("*"))), 0);
         assertThat(code(signed, CommandSamples.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
         assertThat(CommandCatalogue.ALL)
-                .filteredOn(spec -> AccessControl.isPermitted(spec, lab.accounts.bearer(signed, "127.0.0.1")))
+                .filteredOn(spec -> AccessControl.isPermitted(spec, lab.bearer(signed, "127.0.0.1")))
                 .allMatch(spec -> spec.isForEveryone() || spec.has(RedisCommandFlag.NO_AUTH));
     }
 
@@ -326,7 +326,7 @@ class PermissionMatrixTest {
     private static String tokenOfVisitor(String issuer, String names) {
         String address = "127.0.0.1";
         return lab.accounts.issueScopedToken(
-                lab.accounts.bearer(issuer, address), address, "visitor", AccountFixture.granted(names), 60);
+                lab.bearer(issuer, address), address, "visitor", AccountFixture.granted(names), 60);
     }
 
     @Test

@@ -1,0 +1,82 @@
+package io.synap.server.core.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.value.BoundedJsonParser;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests how claims become grants. */
+final class ClaimGrantRulesTest {
+    private static List<PermissionGrant> grants(String resource, String actions, String claims) {
+        return new ClaimGrantRules(Map.of(resource, actions))
+                .grantsOf(BoundedJsonParser.read(claims.replace('\'', '"').getBytes(UTF_8)));
+    }
+
+    private static boolean watches(EffectivePermissions permissions, String room) {
+        return permissions.allows(PermissionDomain.STREAM, Permission.WATCH, room.getBytes(UTF_8));
+    }
+
+    @Test
+    void eachValueOfAClaimYieldsAGrant() {
+        assertThat(grants(
+                        "stream:${org.id}-${urn:a.b/rooms}",
+                        "watch",
+                        "{'org':{'id':7},'urn:a.b/rooms':['a','b','',null,{}]}"))
+                .map(PermissionGrant::resource)
+                .containsExactly("stream:7-a", "stream:7-b");
+        assertThat(grants("stream:${tenant}*", "watch", "{}")).isEmpty();
+    }
+
+    @Test
+    void claimIsNeverAPatternAPlaceholderOrAnInternalName() {
+        EffectivePermissions permissions = EffectivePermissions.of(
+                grants("stream:${rooms}", "watch", "{'rooms':['*','?','[a-z]','${user}','{logs}:catalogue']}"), "b");
+        assertThat(List.of("*", "?", "[a-z]", "${user}")).allMatch(room -> watches(permissions, room));
+        assertThat(List.of("a", "b", "{logs}:catalogue")).noneMatch(room -> watches(permissions, room));
+
+        EffectivePermissions channels =
+                EffectivePermissions.of(grants("pubsub:a.${c}", "watch", "{'c':['*','#','>']}"), "b");
+        for (String pattern : List.of("a.*", "a.#", "a.>")) {
+            assertThatThrownBy(() ->
+                            channels.requirePattern(PermissionDomain.PUBSUB, Permission.WATCH, pattern.getBytes(UTF_8)))
+                    .isInstanceOf(MissingGrantException.class);
+        }
+    }
+
+    @Test
+    void loneSurrogateInAUserNameIsNoWildcard() {
+        String user = String.valueOf(Character.MIN_HIGH_SURROGATE);
+        assertThat(watches(EffectivePermissions.of(grants("stream:${user}", "watch", "{}"), user), "a"))
+                .isFalse();
+    }
+
+    @Test
+    void conditionSelectsActions() {
+        assertThat(grants(
+                        "stream:news",
+                        "watch; write if scope=post; configure if roles=staff",
+                        "{'scope':'openid post','roles':['*','no staff']}"))
+                .flatMap(PermissionGrant::actions)
+                .containsExactly("watch", "write");
+    }
+
+    @Test
+    void unsafeRulesAndTooManyGrantsAreRefused() {
+        assertThatThrownBy(() -> grants("*", "*", "{}")).hasMessageContaining("admin");
+        assertThatThrownBy(() -> grants("${all}", "watch", "{}")).hasMessageContaining("unknown resource");
+        assertThatThrownBy(() -> grants("stream:[${a}]", "watch", "{}")).hasMessageContaining("cannot contain");
+        assertThatThrownBy(() -> grants("stream:a", "watch if staff", "{}")).hasMessageContaining("unknown action");
+        assertThatThrownBy(() -> grants(
+                        "stream:${a}${a}",
+                        "watch",
+                        "{'a':" + IntStream.range(0, 40).boxed().toList() + "}"))
+                .hasMessageContaining("1000 grants");
+    }
+}
