@@ -32,6 +32,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -348,6 +349,14 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (encodeAsSingleMessage().length > Authenticator.CREDENTIAL_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "a login has at most " + Authenticator.CREDENTIAL_BYTES_MAX + " bytes");
+        }
+    }
+
+    @Override
+    protected void retainedBy(CompletionStage<?> stage) {
+        super.retainedBy(stage);
+        if (ConnectionCommandDescriptors.isLogin(commandName()) && payload.has("token")) {
+            connection.pipeline().awaitTokenLogin(this);
         }
     }
 

@@ -76,6 +76,9 @@ final class WebSocketCommandPipeline {
      */
     private boolean awaitingLogOrOpeningCall;
 
+    /** The login that waits for an identity provider's keys; null if there is none. */
+    private @Nullable WebSocketCall pendingTokenLogin;
+
     private int callsAwaitingHook;
     private int runningCallCount;
 
@@ -96,11 +99,12 @@ final class WebSocketCommandPipeline {
 
     /**
      * Returns whether the next command must wait: for a message being decoded, log space, a hook, a forwarded request
-     * that must finish first, a replayed login, or the limit of concurrent commands. Some long polls do not count
+     * that must finish first, a login, or the limit of concurrent commands. Some long polls do not count
      * towards that limit.
      */
     boolean isBlocked() {
         return decodingOnWorker
+                || pendingTokenLogin != null
                 || awaitsLogCapacityOrHook()
                 || (forwarder != null && forwarder.hasBarrierRequest())
                 || (linkServer != null && linkServer.isLoggingIn())
@@ -483,7 +487,16 @@ final class WebSocketCommandPipeline {
         return deferredCalls != null && deferredCalls.hasOnlyAccountChanges() && connection.subscriptionCount() == 0;
     }
 
+    /** Blocks commands until this login completes, so that a key rotation does not let pipelined commands overtake it. */
+    void awaitTokenLogin(WebSocketCall login) {
+        pendingTokenLogin = login;
+    }
+
     void complete(WebSocketCall call) {
+        if (call.equals(pendingTokenLogin)) {
+            pendingTokenLogin = null;
+            connection.scheduleIteration();
+        }
         runningCallCount--;
         WebSocketHeapReservation reservation = heapReservations == null ? null : heapReservations.remove(call);
         if (reservation != null) {
