@@ -4,7 +4,7 @@
   let { value = $bindable(), label, required = false }: { value: string; label: string; required?: boolean } = $props();
 
   const HINT =
-    'One per line: RESOURCE:PATTERN=ACTIONS. Resources: kv, queue, stream, pubsub, logs, replay, admin, *. ' +
+    'One per line: RESOURCE:PATTERN=ACTIONS. Resources: kv, queue, stream, pubsub, logs, replay, sessions, admin, *. ' +
     'Actions: watch, read, write, configure, admin, all; inspect for queues; -@dangerous for *.';
 </script>
 

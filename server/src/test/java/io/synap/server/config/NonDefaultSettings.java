@@ -188,6 +188,14 @@ final class NonDefaultSettings {
         others.put("auth.token_seconds_max", "7200");
         others.put("auth.audit_room", "audit");
         others.put("auth.audit_events_max", "5");
+        others.put("auth.oidc.issuer", "http://127.0.0.1:1");
+        others.put("auth.oidc.audience", "synap");
+        others.put("auth.oidc.jwks_url", "http://127.0.0.1:1/jwks");
+        others.put("auth.oidc.algorithms", "[ES256]");
+        others.put("auth.oidc.user_claim", "name");
+        others.put("auth.oidc.grants", "{'stream:user_${sub}': 'watch'}");
+        others.put("auth.oidc.leeway_seconds", "5");
+        others.put("auth.oidc.refresh_seconds", "5");
         others.put("rate_limit.enabled", "true");
         others.put("rate_limit.preset", "public");
         others.put("rate_limit.requests_per_second", "5");

@@ -54,8 +54,7 @@ final class AccountAuthenticatorTest {
             ClientIdentity admin = lab.bearer("0123456789abcdef", HOME);
             assertThat(admin.permissions().isUnlimited()).isTrue();
             assertThat(lab.store.all()).isEmpty();
-            assertThat(errorOf(() -> lab.bearer("0123456789abcdeF", HOME)))
-                    .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+            assertThat(errorOf(() -> lab.bearer("0123456789abcdeF", HOME))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
     }
 
@@ -235,12 +234,10 @@ final class AccountAuthenticatorTest {
             assertThat(lab.store.all().toString()).doesNotContain(key.secret());
             ClientIdentity client = lab.bearer(key.secret(), "10.1.2.3");
             assertThat(client.isValid()).isTrue();
-            assertThat(errorOf(() -> lab.bearer(key.secret(), "11.1.2.3")))
-                    .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+            assertThat(errorOf(() -> lab.bearer(key.secret(), "11.1.2.3"))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
             lab.clock.advance(Duration.ofSeconds(60));
             assertThat(client.isValid()).isFalse();
-            assertThat(errorOf(() -> lab.bearer(key.secret(), "10.1.2.3")))
-                    .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+            assertThat(errorOf(() -> lab.bearer(key.secret(), "10.1.2.3"))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
     }
 
@@ -267,8 +264,7 @@ final class AccountAuthenticatorTest {
             assertThat(client.isValid()).isFalse();
             await(lab.accountWriter.removeUser(TEST, "ann"));
             assertThat(lab.store.all()).containsOnlyKeys("user/root");
-            assertThat(errorOf(() -> lab.bearer(second.secret(), HOME)))
-                    .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+            assertThat(errorOf(() -> lab.bearer(second.secret(), HOME))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
     }
 

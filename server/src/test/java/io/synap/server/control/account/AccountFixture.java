@@ -1,6 +1,5 @@
 package io.synap.server.control.account;
 
-import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.synap.protocol.command.Permission;
@@ -14,6 +13,7 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.PermissionGrant;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;

@@ -73,8 +73,7 @@ final class JwtCodecTest {
             PermissionGrant read = grant("stream", "read");
             lab.user("anna", read);
             ClientIdentity anna = lab.login("anna");
-            ClientIdentity own =
-                    lab.bearer(lab.accounts.issueScopedToken(anna, HOME, "anna", List.of(read), 60), HOME);
+            ClientIdentity own = lab.bearer(lab.accounts.issueScopedToken(anna, HOME, "anna", List.of(read), 60), HOME);
             ClientIdentity other =
                     lab.bearer(lab.accounts.issueScopedToken(anna, HOME, "eve", List.of(read), 60), HOME);
             assertThat(mayWriteAs(own, "anna")).isTrue();
@@ -110,8 +109,7 @@ final class JwtCodecTest {
     @Test
     void expiredFutureDatedOrTooLongLivedTokensAreRejected() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            assertThat(lab.bearer(signed(lab, 20, 80, "ann", GRANTS), HOME)
-                            .isValid())
+            assertThat(lab.bearer(signed(lab, 20, 80, "ann", GRANTS), HOME).isValid())
                     .as("the clock of the other machine is ahead")
                     .isTrue();
             refuses(lab, signed(lab, 60, 120, "ann", GRANTS));
@@ -127,8 +125,7 @@ final class JwtCodecTest {
             String header = "{\"alg\":\"HS256\"}";
             long now = lab.clock.millis() / 1000;
             String content = "{\"sub\":\"ann\",\"iat\":%d,\"exp\":%d,\"grants\":%s}".formatted(now, now + 60, GRANTS);
-            assertThat(lab.bearer(signed(header, content, SECRET), HOME)
-                            .isValid())
+            assertThat(lab.bearer(signed(header, content, SECRET), HOME).isValid())
                     .isTrue();
             refuses(lab, signed(header, content, "another secret of enough characters"));
             refuses(lab, signed("{\"alg\":\"none\"}", content, SECRET));

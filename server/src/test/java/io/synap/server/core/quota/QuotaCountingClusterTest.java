@@ -98,7 +98,11 @@ class QuotaCountingClusterTest {
     }
 
     private static String account(String credential) {
-        return cluster.member("n1").accounts().verifyAuth("", credential, "127.0.0.1").join().account();
+        return cluster.member("n1")
+                .accounts()
+                .verifyAuth("", credential, "127.0.0.1")
+                .join()
+                .account();
     }
 
     private static long id(String credential) {

@@ -194,7 +194,8 @@ final class IdentityProviderTest {
         String token = issuer.token("sub=eve");
         assertThat(me(token)).startsWith("200");
         String body = "{'username':'eve','issuer':'oidc'}".replace('\'', '"');
-        assertThat(send(server.request("/api/v1/auth/disconnect").bearer(KEY).post(body))).startsWith("200");
+        assertThat(send(server.request("/api/v1/auth/disconnect").bearer(KEY).post(body)))
+                .startsWith("200");
         assertThat(me(token)).startsWith("401");
         assertThat(me(issuer.token("sub=bob"))).startsWith("200");
     }
