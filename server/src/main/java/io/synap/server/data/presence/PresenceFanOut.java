@@ -4,25 +4,35 @@ import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.socket.EventLoopTimeSlices;
+import io.synap.server.core.socket.FanOutBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a room's changes to the subscribers of one event loop, and encodes each change once. Confined to that loop,
  * except for {@link #enqueue}.
  *
- * <p>Each time slice sends a limited number of changes. If changes arrive faster, some are dropped and all subscribers
- * receive the member count instead.
+ * <p>Changes are sent in batches. A slice sends the whole batch to some of the subscribers, with one write for each. If
+ * changes arrive faster, some are dropped and all subscribers receive the member count instead.
  */
 final class PresenceFanOut {
     /** Maximum number of queued changes. */
     static final int QUEUED_CHANGES_MAX = 16_384;
-    /** Approximate number of frames in a time slice. */
-    private static final int FRAMES_PER_SLICE = 4_096;
+    /** The size at which a batch takes no further change. */
+    private static final int BATCH_BYTES = 32 * 1024;
+
+    /** @param missed whether changes were dropped, so that the member count follows the events */
+    private record Batch(
+            List<SubscriptionEvent> events,
+            boolean missed,
+            Iterator<PresenceEventSender> remaining,
+            int sendersPerSlice) {}
 
     private final PresenceService presence;
     private final Bytes name;
@@ -61,48 +71,48 @@ final class PresenceFanOut {
     }
 
     private void drain() {
-        boolean hasMore = true;
-        int budget = FRAMES_PER_SLICE;
-        while (hasMore && budget > 0 && !senders.isEmpty()) {
-            List<PresenceChange> batch = pollBatch(Math.max(1, budget / senders.size()));
-            hasMore = !batch.isEmpty();
-            List<PresenceEventSender> currentSenders = List.copyOf(senders);
-            for (PresenceChange change : batch) {
-                SubscriptionEvent event = new PresenceEvent(displayName, change);
-                currentSenders.forEach(sender -> sender.send(event));
-                budget -= currentSenders.size();
-            }
+        List<SubscriptionEvent> events = new ArrayList<>();
+        int bytes = 0;
+        for (PresenceChange change; bytes < BATCH_BYTES && (change = poll()) != null; ) {
+            events.add(new PresenceEvent(displayName, change));
+            bytes += events.getLast().json().length;
         }
-        finishSlice();
+        sendSlice(new Batch(events, takeOverflow(), List.copyOf(senders).iterator(), FanOutBudget.subscribers(bytes)));
     }
 
-    private List<PresenceChange> pollBatch(int countMax) {
-        List<PresenceChange> batch = new ArrayList<>();
+    private @Nullable PresenceChange poll() {
         synchronized (queue) {
-            while (batch.size() < countMax && !queue.isEmpty()) {
-                batch.add(queue.remove());
-            }
+            return queue.poll();
         }
-        return batch;
     }
 
-    private void finishSlice() {
-        boolean needsAnotherSlice;
-        boolean missed;
+    /** Returns true once after an overflow, when all queued changes have been taken. */
+    private boolean takeOverflow() {
         synchronized (queue) {
-            needsAnotherSlice = !queue.isEmpty() && !senders.isEmpty();
-            isDrainScheduled = needsAnotherSlice;
-            missed = hasOverflowed && !needsAnotherSlice;
+            boolean missed = hasOverflowed && queue.isEmpty();
             hasOverflowed &= !missed;
+            return missed;
+        }
+    }
+
+    private void sendSlice(Batch batch) {
+        for (int i = 0; i < batch.sendersPerSlice && batch.remaining.hasNext(); i++) {
+            PresenceEventSender sender = batch.remaining.next();
+            batch.events.forEach(sender::send);
+            sender.endBatch(batch.missed);
+        }
+        if (batch.remaining.hasNext()) {
+            EventLoopTimeSlices.scheduleNext(loop, () -> sendSlice(batch));
+            return;
+        }
+        synchronized (queue) {
             if (senders.isEmpty()) {
                 queue.clear();
             }
-        }
-        for (PresenceEventSender sender : List.copyOf(senders)) {
-            sender.endBatch(missed);
-        }
-        if (needsAnotherSlice) {
-            EventLoopTimeSlices.scheduleNext(loop, this::drain);
+            isDrainScheduled = !queue.isEmpty();
+            if (isDrainScheduled) {
+                EventLoopTimeSlices.scheduleNext(loop, this::drain);
+            }
         }
     }
 

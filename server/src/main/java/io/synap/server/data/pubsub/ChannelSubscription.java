@@ -151,6 +151,11 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     @Override
     public void receive(PubSubMessage message, PubSubSubscription subscription) {
+        sendOrBuffer(message, null);
+    }
+
+    /** @param broadcast caches the encoded message, if it is a broadcast */
+    void sendOrBuffer(PubSubMessage message, @Nullable BroadcastMessage broadcast) {
         // A message that matches several topics arrives several times in a row.
         if (closed || message.id() == lastMessageId) {
             return;
@@ -158,7 +163,10 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         lastMessageId = message.id();
         if (deliveryStarted && buffer.isEmpty() && sink.capacity() > 0) {
             sendGapIfDue();
-            sink.send(source.event(message, options.compatibleApi));
+            sink.send(
+                    broadcast == null
+                            ? source.event(message, options.compatibleApi)
+                            : broadcast.event(source, options.compatibleApi));
         } else {
             bufferAndEnforceLimits(message);
         }

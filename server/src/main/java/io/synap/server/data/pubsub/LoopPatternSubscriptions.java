@@ -1,7 +1,10 @@
 package io.synap.server.data.pubsub;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +14,19 @@ import org.jspecify.annotations.Nullable;
 final class LoopPatternSubscriptions {
     private @Nullable PubSubSubscription[] subscriptions = new @Nullable PubSubSubscription[1];
     private volatile int count;
+
+    /** The latest broadcast; null unless a subscription has pending broadcasts. */
+    private @Nullable BroadcastMessage lastBroadcast;
+
+    /** The number of subscriptions with pending broadcasts. */
+    private int pendingCount;
+
+    /** The other subscriptions, so that a burst does not scan all for each message. Null if none is pending. */
+    private @Nullable List<PubSubSubscription> caughtUp;
+
+    int size() {
+        return count;
+    }
 
     /** Thread-safe. */
     boolean isEmpty() {
@@ -25,6 +41,9 @@ final class LoopPatternSubscriptions {
         subscriptions[count] = subscription;
         subscription.listIndex(count);
         count++;
+        if (caughtUp != null) {
+            caughtUp.add(subscription);
+        }
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes.
@@ -55,6 +74,47 @@ final class LoopPatternSubscriptions {
             }
         }
         return delivered;
+    }
+
+    /** Makes a message pending for all subscriptions. Other members get it at once, to fan it out in parallel. */
+    void broadcast(BroadcastMessage broadcast) {
+        if (lastBroadcast != null) {
+            lastBroadcast.next = broadcast;
+        }
+        lastBroadcast = broadcast;
+        List<PubSubSubscription> idle = caughtUp;
+        List<PubSubSubscription> remote = new ArrayList<>();
+        caughtUp = remote;
+        for (int i = 0, end = idle == null ? count : idle.size(); i < end; i++) {
+            PubSubSubscription subscription = idle == null ? subscriptions[i] : idle.get(i);
+            if (subscription == null || subscription.isClosed()) {
+                continue;
+            }
+            if (subscription.isRemote()) {
+                remote.add(subscription);
+                if (subscription.accepts(broadcast.message)) {
+                    subscription.subscriberState().receive(broadcast.message, subscription);
+                }
+            } else {
+                pendingCount++;
+                subscription.subscriberState().addPending(subscription, this, broadcast);
+            }
+        }
+        releaseIfDelivered();
+    }
+
+    /** Called when a subscription has passed the latest broadcast. */
+    void onCaughtUp(PubSubSubscription subscription) {
+        Objects.requireNonNull(caughtUp).add(subscription);
+        pendingCount--;
+        releaseIfDelivered();
+    }
+
+    private void releaseIfDelivered() {
+        if (pendingCount == 0) {
+            lastBroadcast = null;
+            caughtUp = null;
+        }
     }
 
     /** Adds the subscriber of each open subscription to {@code result}. */

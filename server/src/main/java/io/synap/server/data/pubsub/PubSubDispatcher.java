@@ -4,6 +4,8 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.socket.EventLoopTimeSlices;
+import io.synap.server.core.socket.FanOutBudget;
+import io.synap.server.core.socket.SlicedWorkQueue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The publisher's dispatcher looks up the channel's subscribers in its route cache, or in the
  *       {@link SubscriptionIndex} if the entry is missing or stale. One member of each queue group is selected.
  *   <li>It delivers the message to the subscribers on its own loop, and appends it to the backlog of every other loop
- *       that has a receiver.
+ *       that has a receiver. A pattern with many subscribers is served later, by the {@link BroadcastQueue}.
  *   <li>After the loop has read all ready sockets, it wakes those loops and flushes its own subscribers. A batch of
  *       messages thus costs one wakeup for each loop and one write for each subscriber.
  * </ol>
@@ -66,10 +68,8 @@ public final class PubSubDispatcher {
     /** The index of the metric counter for each cached route. */
     private final int[] counterIndexes = new int[ROUTE_CACHE_SIZE];
 
-    private List<PubSubSubscriberState> unflushed = new ArrayList<>();
-
-    /** Swapped with {@link #unflushed} during a flush, so that subscribers can be added while that list is iterated. */
-    private List<PubSubSubscriberState> spareList = new ArrayList<>();
+    private final SlicedWorkQueue<PubSubSubscriberState> unflushed;
+    private final BroadcastQueue broadcasts;
     /** Subscriptions that were closed during a delivery, and are removed after it. */
     private final List<PubSubSubscription> deferredRemovals = new ArrayList<>();
     /** The dispatchers whose backlog has received messages from this loop in the current batch. */
@@ -82,6 +82,9 @@ public final class PubSubDispatcher {
     private int deliveryDepth;
 
     private long unflushedBytes;
+
+    /** The total size of the deliveries so far, which measures the work of draining the backlog. */
+    private long deliveredBytes;
     /** When the first unflushed message was delivered. */
     private long unflushedSinceNanos;
 
@@ -122,6 +125,16 @@ public final class PubSubDispatcher {
         this.index = index;
         this.subscriptionIndex = subscriptionIndex;
         this.counters = counters;
+        this.unflushed = new SlicedWorkQueue<>(executor, executor, this::flush);
+        this.broadcasts = new BroadcastQueue(executor, counters);
+    }
+
+    BroadcastQueue broadcasts() {
+        return broadcasts;
+    }
+
+    void countDeliveries(int count) {
+        addAsSingleWriter(deliveries, count);
     }
 
     PubSubService service() {
@@ -155,6 +168,14 @@ public final class PubSubDispatcher {
 
     PubSubSubscriberState getOrCreateState(PubSubSubscriber subscriber) {
         return subscriberStates.computeIfAbsent(subscriber, key -> new PubSubSubscriberState(key, this));
+    }
+
+    /** Delivers the pending broadcasts of a subscriber before its turn. */
+    void catchUp(PubSubSubscriber subscriber) {
+        PubSubSubscriberState state = subscriberStates.get(subscriber);
+        if (state != null) {
+            state.catchUp();
+        }
     }
 
     /** Removes a subscriber that has no subscription. */
@@ -328,9 +349,7 @@ public final class PubSubDispatcher {
                 deliverAfterBacklog(delivery);
             }
         }
-        if (unflushedBytes > UNFLUSHED_BYTES_MAX) {
-            flushSubscribers();
-        }
+        flushExcess();
         return delivery.receivers();
     }
 
@@ -344,9 +363,7 @@ public final class PubSubDispatcher {
             if (next != null) {
                 deliver(next);
             }
-            if (unflushedBytes > UNFLUSHED_BYTES_MAX) {
-                flushSubscribers();
-            }
+            flushExcess();
         } while (next != null && next.message().id() != delivery.message().id());
     }
 
@@ -367,8 +384,12 @@ public final class PubSubDispatcher {
 
     private void deliverToPattern(PubSubMessage message, LoopPatternSubscriptions local) {
         deliveryDepth++;
-        int receivers = local.deliver(message);
-        finishDelivery(message, receivers);
+        if (local.size() > FanOutBudget.SUBSCRIBERS_MAX) {
+            deliveredBytes += broadcasts.publish(message, local);
+            finishDelivery(message, 0);
+        } else {
+            finishDelivery(message, local.deliver(message));
+        }
     }
 
     private void deliverToQueueGroupMember(PubSubMessage message, PubSubSubscription chosen) {
@@ -386,8 +407,10 @@ public final class PubSubDispatcher {
             deferredRemovals.forEach(this::removeNow);
             deferredRemovals.clear();
         }
-        addAsSingleWriter(deliveries, receivers);
-        unflushedBytes += (long) Math.max(1, receivers) * message.size();
+        countDeliveries(receivers);
+        long bytes = (long) Math.max(1, receivers) * message.size();
+        unflushedBytes += bytes;
+        deliveredBytes += bytes;
     }
 
     /** Schedules a flush for a subscriber that has received a message. */
@@ -395,8 +418,9 @@ public final class PubSubDispatcher {
         if (unflushed.isEmpty()) {
             unflushedSinceNanos = System.nanoTime();
         }
-        unflushed.add(state);
+        // Other loops are woken before the writes, so that they work in parallel.
         scheduleEndBatch();
+        unflushed.add(state);
     }
 
     private void scheduleEndBatch() {
@@ -406,28 +430,31 @@ public final class PubSubDispatcher {
         }
     }
 
-    /** Wakes the loops that received messages, and flushes subscribers. Runs after the loop has read its sockets. */
+    /** Wakes the loops that received messages. Runs after the loop has read its sockets. */
     private void endBatch() {
         endBatchScheduled = false;
         if (!toWake.isEmpty()) {
             toWake.forEach(PubSubDispatcher::scheduleBacklogDrain);
             toWake.clear();
         }
-        flushSubscribers();
     }
 
-    private void flushSubscribers() {
-        unflushedBytes = 0;
+    private void flush(PubSubSubscriberState state) {
+        // Each subscriber is assumed to hold an equal share of the bytes.
+        unflushedBytes -= unflushedBytes / (unflushed.size() + 1);
+        state.flush();
         if (unflushed.isEmpty()) {
-            return;
+            counters.recordBroadcast(System.nanoTime() - unflushedSinceNanos);
         }
-        long sinceNanos = unflushedSinceNanos;
-        List<PubSubSubscriberState> toFlush = unflushed;
-        unflushed = spareList;
-        toFlush.forEach(PubSubSubscriberState::flush);
-        counters.recordBroadcast(System.nanoTime() - sinceNanos);
-        toFlush.clear();
-        spareList = toFlush;
+    }
+
+    /** Flushes subscribers at once, until their buffers are within the limit. */
+    private void flushExcess() {
+        while (unflushedBytes > UNFLUSHED_BYTES_MAX) {
+            if (!unflushed.runNext()) {
+                unflushedBytes = 0;
+            }
+        }
     }
 
     // Messages from other threads
@@ -471,7 +498,8 @@ public final class PubSubDispatcher {
     /** Delivers the backlog, with a byte limit for each event loop iteration. */
     private void drainBacklog() {
         drainScheduled.set(false);
-        while (unflushedBytes <= UNFLUSHED_BYTES_MAX) {
+        long end = deliveredBytes + UNFLUSHED_BYTES_MAX;
+        while (deliveredBytes <= end) {
             RoutedPubSubMessage next = pollBacklog();
             if (next == null) {
                 // Report all remaining interruptions, unless a message has just arrived that may precede them.
@@ -479,8 +507,8 @@ public final class PubSubDispatcher {
                 return;
             }
             deliver(next);
+            flushExcess();
         }
-        flushSubscribers();
         if (!backlog.isEmpty() && drainScheduled.compareAndSet(false, true)) {
             EventLoopTimeSlices.scheduleNext(executor, drainTask);
         }

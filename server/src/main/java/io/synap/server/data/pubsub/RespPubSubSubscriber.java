@@ -126,6 +126,11 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
     }
 
     @Override
+    protected void collectPending() {
+        pubSub.dispatcher(loop()).catchUp(this);
+    }
+
+    @Override
     protected void countSlowConsumer() {
         pubSub.countSlowConsumer();
     }

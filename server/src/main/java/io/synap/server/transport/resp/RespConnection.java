@@ -259,10 +259,11 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     private void beginBatch() {
+        inBatch = true;
         if (pushBuffer != null) {
+            pushBuffer.collectPending();
             pushBuffer.writeTo(output);
         }
-        inBatch = true;
     }
 
     /** Whether a command is being executed. */

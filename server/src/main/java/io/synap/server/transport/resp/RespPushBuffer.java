@@ -69,6 +69,9 @@ public abstract class RespPushBuffer {
     /** Ends all subscriptions. */
     public abstract void clear();
 
+    /** Appends the messages that wait for their turn in a broadcast, so that no reply overtakes them. */
+    protected abstract void collectPending();
+
     /** Counts a connection that is closed because its client reads too slowly. */
     protected abstract void countSlowConsumer();
 
@@ -145,6 +148,7 @@ public abstract class RespPushBuffer {
 
     /** Moves the collected messages to a reply buffer, where they survive a rewind of the reply. */
     void writeTo(RespReplyEncoder reply) {
+        collectPending();
         if (buffer == null || connection.route().hasPartlyRelayedReply()) {
             return;
         }

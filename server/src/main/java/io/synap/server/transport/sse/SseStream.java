@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * One client's stream of server-sent events: an HTTP response that stays open. Confined to its event loop.
  *
  * <p>The source (the subscription) asks for the {@link #capacity}, and then sends events. They are collected until
- * {@link #flush}, which writes them, or keeps them in {@link #batchesAwaitingSync} until the write-ahead log is synced. All bytes that
- * the client has not read count towards one limit. At the limit the source must wait, so a slow client uses a bounded
- * amount of memory.
+ * the turn that {@link #flush} schedules, which writes them, or keeps them in {@link #batchesAwaitingSync} until the
+ * write-ahead log is synced. All bytes that the client has not read count towards one limit. At the limit the source
+ * must wait, so a slow client uses a bounded amount of memory.
  */
 final class SseStream implements SubscriptionSink {
     private static final Logger LOG = LoggerFactory.getLogger(SseStream.class);
@@ -56,6 +56,11 @@ final class SseStream implements SubscriptionSink {
     private @Nullable HookSession hookSession;
     private @Nullable Buffer batch;
     private long heldBytes;
+
+    /** The log position that must be synced before {@link #batch} is sent; 0 for none. */
+    private long batchSyncPosition;
+
+    private boolean flushScheduled;
 
     /** The bytes that this stream last reported to the shared budget. */
     private long accountedBytes;
@@ -172,7 +177,7 @@ final class SseStream implements SubscriptionSink {
 
     /** Reports this stream's buffered bytes to the budget that all streams of the event loop share. */
     private void updateBudget() {
-        long bytes = closed ? 0 : unsentBytes + heldBytes;
+        long bytes = closed ? 0 : usedBytes();
         streams.budget().adjust(bytes - accountedBytes);
         accountedBytes = bytes;
     }
@@ -213,6 +218,26 @@ final class SseStream implements SubscriptionSink {
 
     @Override
     public void flush(long syncPosition) {
+        if (batch == null || closed) {
+            return;
+        }
+        batchSyncPosition = Math.max(batchSyncPosition, syncPosition);
+        updateBudget();
+        // Waiting for the turn must not use up the capacity of a client that reads.
+        if (usedBytes() >= SseLimits.LOW_MEMORY_BYTES_MAX || streams.budget().isOverHalfFull()) {
+            flushNow();
+        } else if (!flushScheduled) {
+            flushScheduled = true;
+            streams.scheduleWrite(() -> {
+                flushScheduled = false;
+                flushNow();
+            });
+        }
+    }
+
+    private void flushNow() {
+        long syncPosition = batchSyncPosition;
+        batchSyncPosition = 0;
         Buffer bytes = batch;
         if (bytes == null || closed) {
             return;
@@ -228,7 +253,7 @@ final class SseStream implements SubscriptionSink {
             batchesAwaitingSync.getLast().appendBuffer(bytes);
         } else {
             batchesAwaitingSync.add(bytes);
-            streams.syncBarrier().await(syncPosition, this::sendOldestHeld);
+            streams.syncBarrier().await(syncPosition, () -> streams.scheduleWrite(this::sendOldestHeld));
         }
         updateBudget();
     }
@@ -296,13 +321,12 @@ final class SseStream implements SubscriptionSink {
             // The end event stops the client from reconnecting, so it is not sent after a shutdown, a failover or a
             // shard migration.
             appendEvent("end", null, endEventJson(reason));
-            flush(0);
         } else if (failsOver) {
             getOrCreateBatch()
                     .appendBytes(encodeReasonComment(
                             reason.code() == ErrorCode.NO_LEADER ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST));
-            flush(0);
         }
+        flushNow();
         ending = true;
         if (reason.code() == ErrorCode.SLOW_CONSUMER) {
             streams.metrics().recordSlowConsumer();
@@ -345,6 +369,9 @@ final class SseStream implements SubscriptionSink {
      * {@link System#nanoTime}.
      */
     void checkStallAndPing(long now) {
+        if (closed) {
+            return;
+        }
         HttpServerResponse httpResponse = response;
         long stallMillis = streams.limits().stallMillis();
         if (httpResponse != null
@@ -365,6 +392,7 @@ final class SseStream implements SubscriptionSink {
 
     /** Ends the stream so that its client reconnects. */
     void endForReconnect(ErrorCode reason) {
+        flushNow();
         batchesAwaitingSync.clear();
         batch = null;
         if (!closed && reason != ErrorCode.SHUTTING_DOWN) {

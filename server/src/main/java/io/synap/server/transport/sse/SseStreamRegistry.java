@@ -7,7 +7,7 @@ import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
-import java.util.ArrayList;
+import io.synap.server.core.socket.SlicedWorkQueue;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -25,6 +25,8 @@ final class SseStreamRegistry {
     private final ConnectionBufferBudget budget;
     private final SseStreamMetrics metrics;
     private final Set<SseStream> openStreams = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final SlicedWorkQueue<Runnable> writes;
+    private final SlicedWorkQueue<SseStream> sweeps;
     private long lastSweepNanos = System.nanoTime();
 
     SseStreamRegistry(
@@ -36,6 +38,13 @@ final class SseStreamRegistry {
         this.limits = limits;
         this.budget = new ConnectionBufferBudget(limits.loopBytesMax());
         this.metrics = metrics;
+        this.writes = new SlicedWorkQueue<>(loop, loop, Runnable::run);
+        this.sweeps = new SlicedWorkQueue<>(loop, loop, stream -> stream.checkStallAndPing(System.nanoTime()));
+    }
+
+    /** Runs a socket write after the current work of the event loop, and after the writes that were scheduled before. */
+    void scheduleWrite(Runnable write) {
+        writes.add(write);
     }
 
     EventExecutor loop() {
@@ -78,14 +87,11 @@ final class SseStreamRegistry {
 
     /** Disconnects clients that read nothing, and sends pings to idle ones. */
     void sweep(long now) {
-        if (now - lastSweepNanos < SWEEP_INTERVAL_NANOS) {
+        if (now - lastSweepNanos < SWEEP_INTERVAL_NANOS || !sweeps.isEmpty()) {
             return;
         }
         lastSweepNanos = now;
-        // Iterate over a copy, because disconnected streams remove themselves from the set.
-        for (SseStream stream : new ArrayList<>(openStreams)) {
-            stream.checkStallAndPing(now);
-        }
+        openStreams.forEach(sweeps::add);
     }
 
     boolean isNonLeaderMember() {

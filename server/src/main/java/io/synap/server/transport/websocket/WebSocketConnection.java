@@ -328,9 +328,13 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
     }
 
-    /** Continues waiting commands, input and subscriptions. */
     void runIteration() {
         iterationScheduled = false;
+        iterate();
+    }
+
+    /** Continues waiting commands, input and subscriptions. */
+    void iterate() {
         if (closingHandshake.isReleased()) {
             return;
         }
@@ -380,7 +384,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         updateMemoryAccounting();
     }
 
-    private void updateMemoryAccounting() {
+    void updateMemoryAccounting() {
         buffers.update(
                 reader.bufferedBytes(),
                 output.totalPendingBytes() + (compression == null ? 0 : compression.heldBytes()));

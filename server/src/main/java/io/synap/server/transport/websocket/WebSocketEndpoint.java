@@ -17,6 +17,7 @@ import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.ReplyFlushQueue;
+import io.synap.server.core.socket.SlicedWorkQueue;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLink;
@@ -29,7 +30,6 @@ import io.synap.server.transport.http.SubscriptionPrechecks;
 import io.synap.server.transport.http.SubscriptionTransport;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     private static final int SCRATCH_BYTES = 16 * 1024;
     private static final int STAGED_BYTES_MAX = 256 * 1024;
+
+    /** Above this size of the events in {@link #eventFlushes}, further events are written at once. */
+    private static final long UNFLUSHED_EVENT_BYTES_MAX = 4L << 20;
 
     private static final Field LEADER_LOST_PARAMETER = Field.string(
             "leader_lost",
@@ -68,13 +72,18 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     /** The memory reservations of closed connections whose commands still wait. */
     private final Set<RunningCommandMemory> retainedReservations = new LinkedHashSet<>();
 
-    private final ArrayDeque<WebSocketConnection> scheduledConnections = new ArrayDeque<>();
+    private final SlicedWorkQueue<WebSocketConnection> iterations;
+
+    /** The connections with events to write. The queue is separate, so that no reply waits behind a fan-out. */
+    private final SlicedWorkQueue<WebSocketConnection> eventFlushes;
+
+    private final SlicedWorkQueue<WebSocketConnection> sweeps;
     private final ReplyFlushQueue<WebSocketConnection> flushQueue;
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> replyEncoders = new IdentityHashMap<>();
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> chunkEncoders = new IdentityHashMap<>();
     private ByteBuf staging = Unpooled.buffer(SCRATCH_BYTES);
     private @Nullable WebSocketCompressor compressor;
-    private boolean iterationsScheduled;
+    private long unflushedEventBytes;
     private @Nullable Promise<Void> stopPromise;
 
     /** The request memory of the messages that wait for a worker thread or for more memory. */
@@ -92,10 +101,14 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         this.metrics = metrics;
         this.settings = settings;
         this.budget = budget;
+        this.iterations = newQueue(loop, WebSocketConnection::runIteration);
+        this.eventFlushes =
+                newQueue(loop, connection -> connection.flowControl().runScheduledFlush());
+        this.sweeps = newQueue(loop, this::sweep);
         this.flushQueue = new ReplyFlushQueue<>(loop.timers(), WebSocketEndpoint::endIteration);
         // A terminated loop runs no callbacks, and the process-wide budget outlives an in-process restart.
         var _ = loop.timers().terminationFuture().addListener(_ -> RequestHeapBudget.GLOBAL.release(decodingBytes));
-        loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll(System.nanoTime()));
+        loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll());
         LeaderTracker leaderTracker = loop.node().leaderTracker();
         if (leaderTracker != null) {
             Runnable wake = () -> loop.executor()
@@ -339,24 +352,30 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     /** Schedules an iteration of a connection, after the current work of the event loop. */
     void scheduleIteration(WebSocketConnection connection) {
-        scheduledConnections.add(connection);
-        if (!iterationsScheduled) {
-            iterationsScheduled = true;
-            loop.executor().execute(this::runIterations);
-        }
+        iterations.add(connection);
     }
 
-    private void runIterations() {
-        iterationsScheduled = false;
-        for (int left = scheduledConnections.size(); left > 0; left--) {
-            WebSocketConnection next = scheduledConnections.remove();
+    void scheduleEventFlush(WebSocketConnection connection) {
+        eventFlushes.add(connection);
+    }
+
+    void addUnflushedEventBytes(long delta) {
+        unflushedEventBytes += delta;
+    }
+
+    boolean hasTooManyUnflushedEvents() {
+        return unflushedEventBytes > UNFLUSHED_EVENT_BYTES_MAX;
+    }
+
+    private static SlicedWorkQueue<WebSocketConnection> newQueue(Loop loop, Consumer<WebSocketConnection> action) {
+        return new SlicedWorkQueue<>(loop.timers(), loop.executor(), connection -> {
             try {
-                next.runIteration();
+                action.accept(connection);
             } catch (Throwable e) {
                 // The failure of one connection must not stop the others.
-                next.closeOnUnexpectedError(e);
+                connection.closeOnUnexpectedError(e);
             }
-        }
+        });
     }
 
     /**
@@ -404,10 +423,16 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return false;
     }
 
-    private void sweepAll(long now) {
-        // Iterate over a copy, because connections that time out remove themselves from the set.
-        for (WebSocketConnection connection : List.copyOf(connections)) {
-            connection.sweep(now);
+    /** Sweeps in slices, because clients that have connected together are also pinged together. */
+    private void sweepAll() {
+        if (sweeps.isEmpty()) {
+            connections.forEach(sweeps::add);
+        }
+    }
+
+    private void sweep(WebSocketConnection connection) {
+        if (!connection.closingHandshake().isReleased()) {
+            connection.sweep(System.nanoTime());
         }
     }
 

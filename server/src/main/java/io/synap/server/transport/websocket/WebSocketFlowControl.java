@@ -26,6 +26,8 @@ final class WebSocketFlowControl {
     private @Nullable ArrayDeque<ConnectionSubscriptionSink> pausedSinks;
     private int averageEventBytes = INITIAL_EVENT_BYTES;
     private boolean hasSent;
+    private boolean flushScheduled;
+    private long unflushedBytes;
 
     WebSocketFlowControl(WebSocketConnection connection) {
         this.connection = connection;
@@ -51,15 +53,49 @@ final class WebSocketFlowControl {
         hasSent = true;
         // A moving average, so that fewer events are allowed when they are large.
         averageEventBytes = Math.max(1, (averageEventBytes * 7 + bytes) / 8);
-        if (!connection.inIteration()) {
-            connection.scheduleIteration();
+        unflushedBytes += bytes;
+        connection.endpoint().addUnflushedEventBytes(bytes);
+        scheduleFlush();
+    }
+
+    /** Ends a batch of events, which are sent once the log is synced up to this position. */
+    void flush(long position) {
+        connection.output().requireSync(position);
+        if (unflushedBytes > 0
+                && !connection.inIteration()
+                && connection.endpoint().hasTooManyUnflushedEvents()) {
+            // The rest of the iteration stays scheduled, because it could call the source, which is on the stack.
+            connection.output().endIteration();
+            connection.updateMemoryAccounting();
+            resetUnflushedBytes();
+        }
+        if (unflushedBytes > 0 || position > 0) {
+            scheduleFlush();
         }
     }
 
-    /** Whether an event was sent since the last call. */
+    private void scheduleFlush() {
+        if (!flushScheduled && !connection.inIteration()) {
+            flushScheduled = true;
+            connection.endpoint().scheduleEventFlush(connection);
+        }
+    }
+
+    void runScheduledFlush() {
+        flushScheduled = false;
+        connection.iterate();
+    }
+
+    private void resetUnflushedBytes() {
+        connection.endpoint().addUnflushedEventBytes(-unflushedBytes);
+        unflushedBytes = 0;
+    }
+
+    /** Whether an event was sent since the last call. Called after the output was flushed. */
     boolean takeSent() {
         boolean sent = hasSent;
         hasSent = false;
+        resetUnflushedBytes();
         return sent;
     }
 
@@ -103,6 +139,7 @@ final class WebSocketFlowControl {
     }
 
     void clear() {
+        resetUnflushedBytes();
         pausedSinks = null;
     }
 }

@@ -97,7 +97,7 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
 
     @Override
     public void flush(long position) {
-        connection.flushWhenSynced(position);
+        connection.flowControl().flush(position);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.netty.util.concurrent.Future;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.Eventually;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.PermissionGrant;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -144,6 +146,68 @@ class PubSubServiceTest {
         assertThat(reader.got).containsExactly("a.b 1", "a.* 1", "a* 1");
         settle();
         assertThat(reader.flushes).isEqualTo(1);
+    }
+
+    private List<Reader> crowd(String... channels) {
+        List<Reader> readers =
+                Stream.generate(() -> new Reader(first)).limit(300).toList();
+        for (String channel : channels) {
+            on(
+                    first,
+                    () -> readers.stream()
+                            .map(each -> pubSub.subscribe(each, ChannelPattern.levels(channel), null))
+                            .toList());
+        }
+        return readers;
+    }
+
+    private int publishOnFirst(String channel, String payload) {
+        return pubSub.dispatcher(first).publish(pubSub.createMessage(bytes(channel), bytes(payload), Map.of()));
+    }
+
+    @Test
+    void broadcastYieldsAndWritesABurstOnceInPublicationOrder() {
+        List<Reader> readers = crowd("a", "b");
+        Reader both = readers.get(200);
+        subscribe(both, ChannelPattern.levels("private"), null);
+        Reader late = new Reader(first);
+
+        var servedBeforeNextTask = on(first, () -> {
+            assertThat(publishOnFirst("a", "1")).isEqualTo(300);
+            publishOnFirst("b", "2");
+            publishOnFirst("private", "3");
+            pubSub.subscribe(late, ChannelPattern.levels("a"), null);
+            publishOnFirst("a", "4");
+            return first.submit(
+                    () -> readers.stream().filter(each -> each.flushes > 0).count());
+        });
+
+        assertThat(servedBeforeNextTask.syncUninterruptibly().getNow()).isBetween(1L, 150L);
+        Eventually.until(() -> late.flushes == 1);
+        assertThat(late.got).containsExactly("a 4");
+        assertThat(both.got).containsExactly("a 1", "b 2", "private 3", "a 4");
+        assertThat(readers).filteredOn(each -> !each.equals(both)).allSatisfy(each -> {
+            assertThat(each.got).containsExactly("a 1", "b 2", "a 4");
+            assertThat(each.flushes).isEqualTo(1);
+        });
+    }
+
+    @Test
+    void publisherThatOutrunsABroadcastDeliversItItself() {
+        List<Reader> readers = crowd("a");
+        // The header makes a message large, but is not recorded.
+        Map<String, String> padding = Map.of("p", "x".repeat((int) BroadcastQueue.LAG_BYTES_MAX / 10));
+
+        int slowest = on(first, () -> {
+            for (int i = 0; i < 100; i++) {
+                pubSub.dispatcher(first).publish(pubSub.createMessage(bytes("a"), bytes("" + i), padding));
+            }
+            return readers.stream().mapToInt(each -> each.got.size()).min().orElseThrow();
+        });
+
+        assertThat(slowest).isGreaterThanOrEqualTo(80);
+        List<String> sent = IntStream.range(0, 100).mapToObj(i -> "a " + i).toList();
+        Eventually.until(() -> readers.stream().allMatch(each -> each.got.equals(sent)));
     }
 
     @Test

@@ -8,11 +8,13 @@ import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
+import io.synap.server.core.socket.FanOutBudget;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.data.stream.event.RoomIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fans out the appended events of a room to the subscribers on one event loop. Confined to that loop.
@@ -30,15 +32,18 @@ import java.util.concurrent.TimeUnit;
  * <p>A slow subscriber therefore needs no buffer and delays no other. If retention removes events before it reads them,
  * it gets a gap event. The fan-out never waits for sealed events; its subscriptions fall behind and load them.
  *
- * <p>With many subscribers the fan-out pauses between deliveries, which batches events. It ends when the last
+ * <p>A <em>pass</em> visits each caught-up subscription once, and yields to the event loop whenever it has used its
+ * {@link FanOutBudget}. It then reads the room again, so the remaining subscriptions get later events in the same write.
+ *
+ * <p>With many subscribers the fan-out pauses between passes, which batches events. It ends when the last
  * subscription leaves, the room is deleted, or this node stops serving the shard.
  */
 final class RoomFanOut {
     /** The number of slices (batches of events) that are read before the event loop serves other connections. */
     private static final int SLICES_PER_ITERATION = 4;
     /**
-     * The fan-out's pause per subscriber after a delivery. This is about the time of a socket write, so
-     * a room with many subscribers uses at most half of the event loop. Events that arrive during the pause are sent together.
+     * The minimum interval between the starts of two passes, per subscriber. This is about twice the time of a socket
+     * write. Events that arrive in the interval are sent together.
      */
     private static final long THROTTLE_NANOS_PER_SUBSCRIBER = 20_000;
 
@@ -58,8 +63,19 @@ final class RoomFanOut {
 
     private int caughtUpCount;
 
-    /** The offset of the next event to fan out. */
+    /** The current pass has yet to visit this many subscriptions, which are the first in the list. */
+    private int unvisitedCount;
+
+    /** The offset at which the current pass reads. */
+    private long passStart;
+
+    /** The first slice of a pass that has yielded. It completes the pass if the room is deleted meanwhile. */
+    private @Nullable Bytes savedSlice;
+
+    /** The offset at which the next pass reads. */
     private long position;
+
+    private boolean continuationScheduled;
 
     private long throttledUntilNanos = System.nanoTime();
     private boolean throttleTimerScheduled;
@@ -128,11 +144,14 @@ final class RoomFanOut {
     }
 
     private void fanOutEvents() {
+        if (continuationScheduled) {
+            return;
+        }
         for (int slices = 0; !ended && slices < SLICES_PER_ITERATION; slices++) {
             // Without caught-up subscribers, an empty read still detects that the room was deleted.
             int countMax = caughtUpCount == 0 ? 0 : RoomSliceReader.SLICE_EVENTS;
             try {
-                if (!read(position, countMax)) {
+                if (!read(unvisitedCount > 0 ? passStart : position, countMax)) {
                     return;
                 }
             } catch (SynapException e) {
@@ -140,19 +159,46 @@ final class RoomFanOut {
                 return;
             }
             long logPositionToSync = reader.takeAwaited();
-            if (countMax == 0) {
+            if (unvisitedCount == 0 && !startPass()) {
                 return;
             }
-            throttle();
-            deliver(logPositionToSync);
+            position = Math.min(position, reader.next());
+            deliver(FanOutBudget.subscribers(reader.estimatedBytes()), logPositionToSync);
+            if (unvisitedCount > 0) {
+                savedSlice = savedSlice == null ? reader.save() : savedSlice;
+                break;
+            }
+            savedSlice = null;
             if (!reader.hasMore()) {
                 reader.clear();
+                if (position < reader.next()) {
+                    // The room has grown during the pass.
+                    EventLoopTimeSlices.scheduleNext(loop, this::onWakeUp);
+                }
                 return;
             }
         }
+        reader.clear();
         if (!ended) {
-            EventLoopTimeSlices.scheduleNext(loop, this::fanOutEvents);
+            continuationScheduled = true;
+            EventLoopTimeSlices.scheduleNext(loop, () -> {
+                continuationScheduled = false;
+                fanOutEvents();
+            });
         }
+    }
+
+    /** Starts a pass with the reader's slice. Returns false if there is nothing to send. */
+    private boolean startPass() {
+        savedSlice = null;
+        if (caughtUpCount == 0 || reader.next() == position) {
+            return false;
+        }
+        throttle();
+        unvisitedCount = caughtUpCount;
+        passStart = position;
+        position = reader.next();
+        return true;
     }
 
     /**
@@ -162,6 +208,8 @@ final class RoomFanOut {
     private void markAllLagging() {
         List<RoomSubscription> behind = List.copyOf(subscriptions.subList(0, caughtUpCount));
         caughtUpCount = 0;
+        unvisitedCount = 0;
+        savedSlice = null;
         behind.forEach(RoomSubscription::resume);
     }
 
@@ -199,17 +247,13 @@ final class RoomFanOut {
     }
 
     /**
-     * Sends the reader's slice to the caught-up subscriptions.
+     * Sends the reader's slice to the next subscriptions of the pass.
      *
      * @param logPositionToSync the write-ahead log position that must be durable before clients see the events
      */
-    private void deliver(long logPositionToSync) {
-        position = reader.next();
-        // Backwards, because a subscription that leaves or falls behind is exchanged with the last one.
-        for (int i = caughtUpCount - 1; i >= 0; i--) {
-            if (i < caughtUpCount) {
-                subscriptions.get(i).deliver(reader, logPositionToSync);
-            }
+    private void deliver(int subscriptionsMax, long logPositionToSync) {
+        for (int i = 0; i < subscriptionsMax && unvisitedCount > 0; i++) {
+            subscriptions.get(--unvisitedCount).deliver(reader, logPositionToSync);
         }
     }
 
@@ -232,6 +276,9 @@ final class RoomFanOut {
 
     /** Takes a caught-up subscription out of the fan-out, because it has no capacity for the next event. */
     void markLagging(RoomSubscription subscription) {
+        if (subscription.listIndex() < unvisitedCount) {
+            swap(subscription.listIndex(), --unvisitedCount);
+        }
         swap(subscription.listIndex(), --caughtUpCount);
     }
 
@@ -262,6 +309,11 @@ final class RoomFanOut {
         }
         end();
         long logPositionToSync = reader.takeAwaited();
+        if (savedSlice != null) {
+            reader.restore(identity, savedSlice);
+            deliver(unvisitedCount, logPositionToSync);
+            reader.clear();
+        }
         for (RoomSubscription subscription : List.copyOf(subscriptions)) {
             subscription.onRoomDeleted(logPositionToSync);
         }

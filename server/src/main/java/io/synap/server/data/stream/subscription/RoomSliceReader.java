@@ -8,9 +8,12 @@ import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter;
 import io.synap.server.data.stream.event.RoomIdentity;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutput;
+import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class RoomSliceReader {
     static final int SLICE_EVENTS = 64;
     private static final int SLICE_BYTES = 64 * 1024;
+
+    /** The approximate size of an encoded event without its fields. */
+    private static final int ENVELOPE_BYTES = 200;
 
     private final StreamService streamService;
     private final NativeByteString name = new NativeByteString();
@@ -93,6 +99,34 @@ final class RoomSliceReader {
         next = in.readLong();
         hasMore = in.readBoolean();
         batch.readFrom(in);
+    }
+
+    /** Returns a copy of the slice on the heap, for {@link #restore}. */
+    Bytes save() {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            writeTo(new DataOutputStream(bytes));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return Bytes.of(bytes.toByteArray());
+    }
+
+    void restore(RoomIdentity identity, Bytes saved) {
+        try {
+            readFrom(identity, saved);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The approximate size of the slice's encoded events. */
+    long estimatedBytes() {
+        long bytes = 0;
+        for (int i = 0; i < batch.count(); i++) {
+            bytes += ENVELOPE_BYTES + batch.fieldsLength(i);
+        }
+        return bytes;
     }
 
     /** The offset before which the room has removed all events. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.server.Eventually;
 import io.synap.server.data.presence.PresentMember;
 import io.synap.server.data.stream.subscription.RoomSubscriptionFixture.Subscriber;
 import io.synap.testoutput.TestEffort;
@@ -112,6 +113,19 @@ final class PresenceSubscriptionTest {
         slow.give(5);
         assertThat(slow.seen()).containsExactly("join ann 1", "presence");
         assertThat(slow.sent().getLast().get("members").asInt()).isEqualTo(2);
+    }
+
+    @Test
+    void changesReachMoreWatchersThanOneSliceServesInOrder() {
+        List<Subscriber> watching = IntStream.range(0, 300)
+                .mapToObj(_ -> lab.subscribe("{'room':'r','presence':true}", MUCH))
+                .toList();
+
+        join("ann");
+        join("bob");
+
+        Eventually.until(() -> watching.getLast().seen().size() == 2);
+        assertThat(watching).allSatisfy(each -> assertThat(each.seen()).containsExactly("join ann 1", "join bob 2"));
     }
 
     @Test

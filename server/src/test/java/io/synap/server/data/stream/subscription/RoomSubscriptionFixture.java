@@ -44,6 +44,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -264,6 +265,9 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         long count;
         long bytes;
 
+        /** Runs on the loop after each flush. */
+        Runnable onFlush = () -> {};
+
         Subscriber(int room) {
             this.room = room;
         }
@@ -292,13 +296,14 @@ final class RoomSubscriptionFixture implements AutoCloseable {
             });
         }
 
+        void leaveNow() {
+            Objects.requireNonNull(subscription).close();
+        }
+
         /** From any thread: the client leaves. */
         void leave() {
             on(() -> {
-                SubscriptionHandle open = subscription;
-                if (open != null) {
-                    open.close();
-                }
+                leaveNow();
                 return null;
             });
         }
@@ -364,6 +369,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
             if (!counting) {
                 flushes.add(syncPosition);
             }
+            onFlush.run();
         }
 
         @Override

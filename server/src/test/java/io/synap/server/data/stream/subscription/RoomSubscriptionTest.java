@@ -13,11 +13,14 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.server.Eventually;
 import io.synap.server.data.stream.subscription.RoomSubscriptionFixture.Subscriber;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -63,6 +66,49 @@ final class RoomSubscriptionTest {
         assertThat(lab.subscriberCounts.count(Bytes.utf8("r"))).isZero();
         assertThat(IntStream.range(0, 64).map(lab.node.waiters()::waiterCount).sum())
                 .isZero();
+    }
+
+    /** Appends an event for 300 subscribers, and runs the action on the loop as soon as the fan-out yields. */
+    private List<Subscriber> interruptPass(Consumer<List<Subscriber>> action) {
+        lab.create("r", 0, false);
+        List<Subscriber> all = IntStream.range(0, 300)
+                .mapToObj(_ -> lab.subscribe("{'room':'r'}", MUCH))
+                .toList();
+        CompletableFuture<Void> started = new CompletableFuture<>();
+        CompletableFuture<Void> done = started.thenRunAsync(
+                () -> {
+                    assertThat(all.getFirst().events).isEmpty();
+                    action.accept(all);
+                },
+                lab.loop);
+        lab.on(() -> {
+            all.getLast().onFlush = () -> started.complete(null);
+            return lab.append("r", 1, null);
+        });
+        done.join();
+        return all;
+    }
+
+    @Test
+    void passSurvivesAppendsAndDeparturesWhileItYields() {
+        List<Subscriber> all = interruptPass(subscribers -> {
+            subscribers.getFirst().leaveNow();
+            subscribers.getLast().leaveNow();
+            lab.append("r", 70, null);
+        });
+
+        Eventually.until(() -> lab.on(() -> all.subList(1, 299).stream().allMatch(each -> each.count >= 71)));
+        assertThat(all.subList(1, 299))
+                .allSatisfy(each -> assertThat(each.seen()).isEqualTo(range(0, 71)));
+        assertThat(all.getFirst().seen()).isEmpty();
+    }
+
+    @Test
+    void passCompletesIfTheRoomIsDeletedWhileItYields() {
+        List<Subscriber> all = interruptPass(_ -> lab.delete("r"));
+
+        Eventually.until(() -> lab.on(() -> all.getFirst().ended != null));
+        assertThat(all).allSatisfy(each -> assertThat(each.seen()).containsExactly("0", "deleted"));
     }
 
     @Test
