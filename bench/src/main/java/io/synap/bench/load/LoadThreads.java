@@ -33,8 +33,17 @@ public final class LoadThreads implements AutoCloseable {
     private final CompletableFuture<Void> failure = new CompletableFuture<>();
 
     public LoadThreads(int count) {
-        threads = Executors.newFixedThreadPool(
-                count, Thread.ofPlatform().daemon().name("load-", 0).factory());
+        this(Executors.newFixedThreadPool(
+                count, Thread.ofPlatform().daemon().name("load-", 0).factory()));
+    }
+
+    private LoadThreads(ExecutorService threads) {
+        this.threads = threads;
+    }
+
+    /** Runs each task on a virtual thread, for thousands of concurrent clients. */
+    public static LoadThreads virtual() {
+        return new LoadThreads(Executors.newVirtualThreadPerTaskExecutor());
     }
     /** Runs each client on a thread of its own, and returns the sum of their results. */
     public static long runAll(List<Callable<Long>> clients) throws IOException, InterruptedException {

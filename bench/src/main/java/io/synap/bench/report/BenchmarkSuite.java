@@ -183,7 +183,7 @@ public enum BenchmarkSuite {
         - **idle**: empty servers with persistence and without requests, from 16 seconds after their start.
         """),
     WEBSOCKET("Benchmarks: WebSockets", """
-        - The server runs on the same machine as the generator, with default settings except for ports and, for idle
+        - The server runs on the same machine as the generator, with default settings except for ports and, for many
           connections, `http.connections_max`.
         - **The load generator** is one thread in the benchmark's process. It reads all WebSockets,
           answers pings, and searches the bytes of a frame instead of parsing JSON. It sleeps 0.5 ms between turns, so
@@ -197,6 +197,16 @@ public enum BenchmarkSuite {
         - **idle-20000**: WebSockets at `/ws` that send only pongs. `VmRSS` after connecting and a minute later, minus
           that of the same server after 500 other connections were opened and closed, divided by the connections.
           Without persistence.
+        - **subscribers-18000**: WebSockets that follow one room. The growth of `VmRSS` since the server's start, divided
+          by the subscribers. It includes the JIT compiler and garbage, but not the kernel's socket memory.
+        - **broadcast-10000**: WebSockets without compression subscribe to one channel, room or core NATS subject. A TCP
+          client publishes 1 or 16 messages of 100 bytes, and the next ones when all subscribers have them. Each
+          must arrive once and in order. Another TCP client sends 200 PINGs a second, timed from their schedule. The
+          servers run one after the other, because of the limit on open files. The same NATS samples stand beside
+          channels and rooms, although only a room stores its events.
+        - **reconnect-10000**: all subscribers of a room drop their sockets and miss 20 events. They reconnect at once
+          with their cursors, without jitter or authentication, while ten events a second are appended. The row fails
+          if a client is refused, or if an event is lost, repeated or reordered.
         - **queue**: one WebSocket with `queue.subscribe`, 100 messages of 100 bytes in a frame, at most 1,000
           unacknowledged ones, and one `queue.ack` for each frame. The queue is filled over RESP before. The time is
           from the subscription to the answer to the last ack. Every message must arrive once, and the queue must be

@@ -56,8 +56,18 @@ public final class BenchServer implements AutoCloseable {
 
     /** Wraps a server with its own readiness handshake. The child process must be the server itself, not a launcher. */
     static BenchServer withHandshake(String name, int port, ChildProcess child, ReadinessHandshake readinessHandshake) {
+        return withHandshake(name, port, 0, child, readinessHandshake);
+    }
+
+    static BenchServer withHandshake(
+            String name, int port, int httpPort, ChildProcess child, ReadinessHandshake readinessHandshake) {
         return new BenchServer(
-                name, port, 0, Optional.of(child), Optional.of(readinessHandshake), OptionalLong.of(child.pid()));
+                name,
+                port,
+                httpPort,
+                Optional.of(child),
+                Optional.of(readinessHandshake),
+                OptionalLong.of(child.pid()));
     }
 
     /** A server that supports only HTTP. */

@@ -13,13 +13,23 @@ import java.util.stream.Collectors;
  * NATS, with JetStream if the row has persistence. From version 2.10 on it syncs as the row requires, and in a cluster
  * always. Earlier versions sync every two minutes. Thread-safe.
  */
-public record NatsLauncher(ChildProcessRegistry children, Path program, int members) implements BenchServerProvider {
+public record NatsLauncher(ChildProcessRegistry children, Path program, int members, boolean webSocket)
+        implements BenchServerProvider {
     public static final String PROGRAM = "nats-server";
 
     private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(10);
 
     public NatsLauncher(ChildProcessRegistry children, Path program) {
         this(children, program, 1);
+    }
+
+    public NatsLauncher(ChildProcessRegistry children, Path program, int members) {
+        this(children, program, members, /* webSocket= */ false);
+    }
+
+    /** Returns a launcher of one server that also accepts WebSockets, on {@link BenchServer#httpPort}. */
+    public NatsLauncher withWebSocket() {
+        return new NatsLauncher(children, program, 1, /* webSocket= */ true);
     }
 
     @Override
@@ -58,11 +68,18 @@ public record NatsLauncher(ChildProcessRegistry children, Path program, int memb
         for (int i = 0; i < members; i++) {
             Path folder = Files.createDirectories(options.dataFolder().resolve("n" + i));
             List<String> command = new ArrayList<>(command(program, options.withDataFolder(folder), ports.get(i)));
+            String config = "";
             if (options.persistence() != BenchPersistenceMode.NONE && hasFsyncPolicy()) {
                 String interval = members > 1 || options.persistence() == BenchPersistenceMode.ALWAYS ? "always" : "1s";
-                Path file = Files.writeString(
-                        folder.resolve("nats.conf"), "jetstream { sync_interval: \"" + interval + "\" }\n");
-                command.add("--config=" + file);
+                config += "jetstream { sync_interval: \"" + interval + "\" }\n";
+            }
+            // A single server has no routes, so its second port is free. The WebSocket clients answer no NATS pings.
+            int httpPort = webSocket ? ports.getLast() : 0;
+            if (webSocket) {
+                config += "ping_interval: \"1h\"\nwebsocket { listen: \"127.0.0.1:" + httpPort + "\", no_tls: true }\n";
+            }
+            if (!config.isEmpty()) {
+                command.add("--config=" + Files.writeString(folder.resolve("nats.conf"), config));
             }
             if (members > 1) {
                 command.addAll(List.of(
@@ -72,7 +89,11 @@ public record NatsLauncher(ChildProcessRegistry children, Path program, int memb
                         "--routes=" + routes));
             }
             servers.add(BenchServer.withHandshake(
-                    name(), ports.get(i), children.start(new ProcessBuilder(command)), ReadinessHandshake.NATS));
+                    name(),
+                    ports.get(i),
+                    httpPort,
+                    children.start(new ProcessBuilder(command)),
+                    ReadinessHandshake.NATS));
         }
         return servers.stream().reduce(BenchServer::addCompanion).orElseThrow();
     }

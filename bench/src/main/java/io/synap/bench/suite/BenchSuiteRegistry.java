@@ -33,6 +33,7 @@ import io.synap.bench.request.FirstSecondsBenchmark;
 import io.synap.bench.request.KeyRequest;
 import io.synap.bench.row.ApiBenchmarkContext;
 import io.synap.bench.row.ApiBenchmarkScripts;
+import io.synap.bench.row.BroadcastBenchmarks;
 import io.synap.bench.row.BrokerThroughputBenchmark;
 import io.synap.bench.row.BrokerThroughputBenchmark.Spec;
 import io.synap.bench.row.ClientLibraryBenchmark;
@@ -199,7 +200,7 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::http),
             new Entry(
                     BenchmarkSuite.WEBSOCKET,
-                    "WebSockets: a room with many subscribers, idle connections, a queue, requests.",
+                    "WebSockets: broadcasts compared with NATS, reconnects, idle connections, a queue, requests.",
                     new Sizes(0, 5),
                     new Sizes(0, 2),
                     BenchSuiteRegistry::webSocket),
@@ -422,8 +423,12 @@ public final class BenchSuiteRegistry {
     }
 
     private static void webSocket(SuitePlan plan) {
+        Optional<BenchServerProvider> nats = plan.peer("nats");
         plan.add("room-1000", new RoomFanoutBenchmark())
                 .add("idle-20000", new IdleWebSocketBenchmark())
+                .add("subscribers-18000", BroadcastBenchmarks::memory)
+                .add("broadcast-10000", env -> BroadcastBenchmarks.broadcast(env, nats))
+                .add("reconnect-10000", BroadcastBenchmarks::reconnect)
                 .add("queue", QueueDrainBenchmarks::webSocket)
                 .add("bare", new BareVertxBenchmark(List.of(KeyRequest.WEBSOCKET_GET)))
                 .add("first-seconds", new FirstSecondsBenchmark(KeyRequest.WEBSOCKET_GET));

@@ -11,17 +11,19 @@ import java.nio.channels.Selector;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * An event loop for many client WebSockets. They are opened sequentially; one thread reads all of them and replies to
- * pings. A socket's listener is notified if its connection fails. Confined to the measuring thread, except for the
- * reader thread.
+ * An event loop for many client WebSockets. Any thread may open one; one thread reads all of them and replies to
+ * pings. A socket's listener is notified if its connection fails. The other methods are confined to the measuring
+ * thread.
  */
 public final class WebSocketEventLoop implements AutoCloseable {
     private static final int READ_BYTES = 1 << 17;
@@ -47,7 +49,8 @@ public final class WebSocketEventLoop implements AutoCloseable {
     private final int port;
     private final long pauseNanos;
     private final Selector selector = Selector.open();
-    private final List<BenchWebSocket> sockets = new ArrayList<>();
+    private final List<BenchWebSocket> sockets = Collections.synchronizedList(new ArrayList<>());
+    private final AtomicInteger opened = new AtomicInteger();
     private final LoadThreads reader = new LoadThreads(1);
 
     // Shared with the reading thread.
@@ -76,10 +79,11 @@ public final class WebSocketEventLoop implements AutoCloseable {
     /** Opens a WebSocket to another member of the server's cluster. */
     BenchWebSocket open(int memberPort, String path, String first, BenchWebSocket.Listener listener)
             throws IOException {
-        byte[] source = {127, 0, 0, (byte) (2 + sockets.size() % SOURCE_ADDRESSES)};
+        int number = opened.getAndIncrement();
+        byte[] source = {127, 0, 0, (byte) (2 + number % SOURCE_ADDRESSES)};
         WebSocketUpgradeResult upgradeResult =
                 WebSocketUpgradeResult.open(memberPort, InetAddress.getByAddress(source), path);
-        BenchWebSocket link = new BenchWebSocket(upgradeResult.channel(), listener, sockets.size(), pings);
+        BenchWebSocket link = new BenchWebSocket(upgradeResult.channel(), listener, number, pings);
         sockets.add(link);
         pendingRegistrations.add(new PendingRegistration(link, upgradeResult.rest(), first));
         selector.wakeup();

@@ -23,7 +23,7 @@ record WebSocketUpgradeResult(SocketChannel channel, String rest) {
             Base64.getEncoder().encodeToString("synap bench key!".getBytes(StandardCharsets.US_ASCII));
     private static final String ACCEPT = accept(KEY);
     private static final int TIMEOUT_MILLIS = 30_000;
-    private static final int RESPONSE_BYTES_MAX = 1 << 14;
+    private static final int RESPONSE_BYTES_MAX = 1 << 12;
 
     /** Connects from a given address of the loopback network, because one address has only about 28,000 ports. */
     static WebSocketUpgradeResult open(int port, InetAddress from, String path) throws IOException {
