@@ -551,6 +551,8 @@ public final class PubSubDispatcher {
                 default -> throw new IllegalStateException("unexpected gap target " + target);
             }
         }
+        // A queue group may have chosen a subscriber on another loop, which has not missed the message.
+        affected.removeIf(state -> state.dispatcher() != this);
         affected.forEach(state -> state.reportGap(PubSubSubscriber::onMessagesDropped));
     }
 }
