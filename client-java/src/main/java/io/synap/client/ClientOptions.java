@@ -3,6 +3,7 @@ package io.synap.client;
 import io.synap.client.callback.OwnThreads;
 import io.synap.client.tls.TlsFiles;
 import io.synap.client.transport.CallObserver;
+import io.synap.client.websocket.TokenSource;
 import io.synap.client.websocket.WebSocketOptions;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -134,12 +135,16 @@ public final class ClientOptions {
 
     /** Logs in with an API key or a token. */
     public ClientOptions key(String key) {
-        return key(() -> key);
+        authorization = () -> "Bearer " + requireValidKey(key);
+        return this;
     }
 
-    /** Logs in with an API key or a token that is requested for each connection, because tokens expire. */
+    /**
+     * Logs in with an API key or a token that is requested for each connection, and again before it expires. The function
+     * may block, but needs its own timeout.
+     */
     public ClientOptions key(Supplier<String> source) {
-        authorization = () -> "Bearer " + requireValidKey(source.get());
+        authorization = new TokenSource(() -> requireValidKey(source.get()));
         return this;
     }
 

@@ -10,6 +10,7 @@ import io.synap.client.collection.Places;
 import io.synap.client.collection.RedisCalls;
 import io.synap.client.collection.Sets;
 import io.synap.client.collection.SortedSets;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.kv.Kv;
 import io.synap.client.limit.Limits;
 import io.synap.client.live.LivePublisher;
@@ -33,6 +34,7 @@ import io.synap.client.wire.WireEvent;
 import io.synap.client.wire.WireValue;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
@@ -252,6 +254,21 @@ public final class SynapClient implements AutoCloseable {
                 arguments,
                 LivePublisher.BUFFER_EVENTS,
                 PlainEvents.INSTANCE);
+    }
+
+    /**
+     * Calls the token function, and logs in with its result on the open connection. Calls after the completion have its
+     * grants.
+     *
+     * @throws IllegalStateException if the client has no token function
+     */
+    public CompletionStage<Void> renewToken() {
+        return caller.transport().renewToken(caller.deadline());
+    }
+
+    /** The failure that the client is retrying: of its connection, a token renewal or a subscription. */
+    public Optional<SynapClientException> outage() {
+        return caller.transport().outage();
     }
 
     /** Whether the client is connected at the moment. Calls can be made in any case: they wait for a connection. */

@@ -25,7 +25,10 @@ import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -38,6 +41,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -145,9 +149,20 @@ public final class ConformanceAdapter {
                     }
                 });
         request.path("urls").forEach(url -> options.endpoint(url.asText()));
+        if (request.has("token_url")) {
+            options.key(() -> fetchToken(request.path("token_url").asText()));
+        }
         SynapClient synap = SynapClient.connect(options);
         clients.put(id, new Client(synap, opened));
         closers.put(id, synap::close);
+    }
+
+    private static String fetchToken(String url) {
+        try (InputStream body = URI.create(url).toURL().openStream()) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private @Nullable Object call(int id, Client client, JsonNode request) {
@@ -184,6 +199,10 @@ public final class ConformanceAdapter {
                                 request.path("name").asText(),
                                 client.opened());
             }
+            case "outage" -> {
+                return synap.outage().map(SynapClientException::code).orElse(null);
+            }
+            case "renew" -> await(request, synap.renewToken());
             case "push" -> await(request, synap.lists(Codec.text()).addLast(key, List.of(value)));
             case "publish" -> await(request, synap.queues().publish(queue, value));
             case "append" -> await(request, synap.rooms().publish(room, value));
@@ -264,7 +283,12 @@ public final class ConformanceAdapter {
             }
         });
         closers.put(id, listening::close);
-        client.opened().acquireUninterruptibly();
+        CompletableFuture<?> ended = listening.ended().toCompletableFuture();
+        while (!client.opened().tryAcquire()) {
+            // Throws if the server has refused the subscription.
+            ended.getNow(null);
+            LockSupport.parkNanos(1_000_000);
+        }
     }
 
     private Worker worker(int id, SynapClient synap, JsonNode request) {

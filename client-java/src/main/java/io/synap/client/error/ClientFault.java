@@ -40,7 +40,8 @@ public enum ClientFault {
     CODEC_FAILED(
             ErrorCode.Kind.INVALID,
             "the codec could not decode the stored bytes",
-            "use the codec that wrote the value, or read it as bytes");
+            "use the codec that wrote the value, or read it as bytes"),
+    TOKEN_UNAVAILABLE(ErrorCode.Kind.UNAVAILABLE, "the token function has failed", "the client keeps trying");
 
     private final ErrorCode.Kind kind;
     private final String message;

@@ -3,6 +3,7 @@ package io.synap.client.transport;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -40,6 +41,16 @@ public final class ObservedTransport implements Transport {
     @Override
     public void keepJvmAlive(CompletionStage<?> until) {
         transport.keepJvmAlive(until);
+    }
+
+    @Override
+    public CompletionStage<Void> renewToken(Duration timeout) {
+        return transport.renewToken(timeout);
+    }
+
+    @Override
+    public Optional<SynapClientException> outage() {
+        return transport.outage();
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.synap.client.transport;
 
+import io.synap.client.error.SynapClientException;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -27,6 +30,20 @@ public interface Transport extends AutoCloseable {
      * @param listener called by one thread at a time; it must not block
      */
     Feed open(Feed.Request request, Feed.Listener listener);
+
+    /**
+     * Logs in with the next token of the token function.
+     *
+     * @throws IllegalStateException if there is no such function
+     */
+    default CompletionStage<Void> renewToken(Duration timeout) {
+        throw new IllegalStateException("renewToken needs a function in ClientOptions.key");
+    }
+
+    /** The failure that is being retried in the background. */
+    default Optional<SynapClientException> outage() {
+        return Optional.empty();
+    }
 
     /** Whether calls can be sent right now. */
     boolean isConnected();

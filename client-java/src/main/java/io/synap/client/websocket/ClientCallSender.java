@@ -380,8 +380,13 @@ final class ClientCallSender implements Runnable {
                         : unsentError("the call belongs to an earlier connection"));
     }
 
-    void retry(OutboundClientCall clientCall) {
-        clientCall.isRetry = true;
+    /** Sends a call again: after a backoff if the server has refused it, and at once if its leader was lost. */
+    void retry(OutboundClientCall clientCall, SynapClientException reason) {
+        if (reason.kind() == ErrorCode.Kind.UNAVAILABLE) {
+            sendQueue.pause(clientCall.backOff(reason));
+        } else {
+            clientCall.isRetry = true;
+        }
         sendQueue.requeue(List.of(clientCall)).forEach(this::failClosed);
     }
 
@@ -429,6 +434,9 @@ final class ClientCallSender implements Runnable {
      * write (an ordered command).
      */
     private SynapClientException timeoutError(OutboundClientCall clientCall) {
+        if (!clientCall.wasSent() && clientCall.lastRefusal != null) {
+            return clientCall.lastRefusal;
+        }
         if (!clientCall.wasSent()) {
             return connection == null
                     ? notConnected()

@@ -60,6 +60,10 @@ final class ClientSendQueue {
     /** Whether the in-flight limit is reached. */
     private boolean isInFlightLimitReached;
 
+    /** Whether only priority calls are sent, until {@link #pauseEndNanos}. */
+    private boolean isPaused;
+
+    private long pauseEndNanos;
     private boolean closed;
 
     /** Whether no queued call can be sent until an in-flight call completes. Written under the lock. */
@@ -160,7 +164,7 @@ final class ClientSendQueue {
     boolean tryBypass(OutboundClientCall clientCall) {
         lock.lock();
         try {
-            if (closed || controlPending || queuedCalls > 0) {
+            if (closed || controlPending || isPaused || queuedCalls > 0) {
                 return false;
             }
             clientCall.order = nextOrder++;
@@ -255,6 +259,7 @@ final class ClientSendQueue {
             // Set before the free slots are read. onCallCompleted() checks this flag without the lock, so a concurrent
             // response could otherwise fail to wake the sender.
             stalled = true;
+            isPaused = isPaused && pauseEndNanos - System.nanoTime() > 0;
             InFlightClientCalls inFlight = connection.inFlight;
             int freeSlots = inFlight.freeSlots();
             int freeLongPollSlots = inFlight.freeLongPollSlots();
@@ -299,6 +304,9 @@ final class ClientSendQueue {
         if (!priorityCalls.isEmpty()) {
             return priorityCalls;
         }
+        if (isPaused) {
+            return null;
+        }
         if (!parkedLongPolls.isEmpty() && freeLongPollSlots > 0) {
             return parkedLongPolls;
         }
@@ -317,6 +325,19 @@ final class ClientSendQueue {
             return false;
         }
         return sessions.assign(clientCall);
+    }
+
+    /** Holds calls back, so that they do not overtake a refused one. The timer's next tick after the pause resumes them. */
+    void pause(long nanos) {
+        lock.lock();
+        try {
+            if (!isPaused) {
+                isPaused = true;
+                pauseEndNanos = System.nanoTime() + nanos;
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Puts calls back that could not be sent or have to be repeated. Returns those that can no longer be sent. */

@@ -183,6 +183,11 @@ final class ClientSubscriptionRegistry {
         backingOff.remove(resumableSubscription);
     }
 
+    /** The failure of any subscription that is being retried. */
+    Optional<SynapClientException> outage() {
+        return subscriptions.stream().flatMap(each -> each.outage().stream()).findAny();
+    }
+
     void event(WireEvent event) {
         ResumableSubscription resumableSubscription = byName.get(event.subscription());
         if (resumableSubscription != null) {
@@ -231,7 +236,7 @@ final class ClientSubscriptionRegistry {
                 }
             }
         }
-        timedOut.forEach(each -> each.end(Optional.of(callSender.notConnected())));
+        timedOut.forEach(each -> each.end(each.outage().or(() -> Optional.of(callSender.notConnected()))));
         sendRetries(each -> each.dueNanos() - now <= 0);
         openPending();
     }

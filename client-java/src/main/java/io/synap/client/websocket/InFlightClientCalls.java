@@ -44,7 +44,7 @@ final class InFlightClientCalls {
         while (ring[slotOf(nextId)] != null) {
             nextId++;
         }
-        if (!clientCall.wasSent()) {
+        if (!clientCall.wasSent() && clientCall.lastRefusal == null) {
             clientCall.firstSentNanos = System.nanoTime();
         }
         clientCall.id = nextId++;

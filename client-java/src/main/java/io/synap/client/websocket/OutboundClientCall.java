@@ -1,9 +1,11 @@
 package io.synap.client.websocket;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Call;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,11 @@ final class OutboundClientCall {
      * could be executed twice.
      */
     private static final long RETRY_NANOS_MAX = TimeUnit.MINUTES.toNanos(9);
+
+    private static final long BACKOFF_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** The backoff stays short, because later calls wait for it too. */
+    private static final int BACKOFF_DOUBLINGS_MAX = 3;
 
     final Call<?> call;
     /** The only connection that this call may be sent on; null for any. */
@@ -57,6 +64,12 @@ final class OutboundClientCall {
 
     /** Whether the current connection has refused it because the login has ended. */
     boolean refused;
+
+    /** The last temporary refusal after which it was queued again. */
+    @Nullable
+    SynapClientException lastRefusal;
+
+    private int refusals;
 
     OutboundClientCall(Call<?> call, @Nullable WebSocketClientConnection pinnedConnection) {
         this.call = call;
@@ -95,11 +108,25 @@ final class OutboundClientCall {
      */
     Arguments nextArguments() {
         Arguments arguments = call.arguments();
-        if (isRetry && call.mayWait() && arguments.get(WAIT_MS) instanceof Value.Whole millis && millis.value() > 0) {
+        if ((isRetry || lastRefusal != null)
+                && call.mayWait()
+                && arguments.get(WAIT_MS) instanceof Value.Whole millis
+                && millis.value() > 0) {
             long leftNanos = TimeUnit.MILLISECONDS.toNanos(millis.value()) - (System.nanoTime() - firstSentNanos);
             return arguments.without(WAIT_MS).integer(WAIT_MS, Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
         }
         return arguments;
+    }
+
+    /** Records that the server has not executed this attempt, and returns the nanoseconds until the next one. */
+    long backOff(SynapClientException refusal) {
+        lastRefusal = refusal;
+        if (!isRetry) {
+            // No attempt can have been executed, so the call counts as never sent.
+            id = 0;
+        }
+        long nanos = BACKOFF_NANOS_MIN << Math.min(refusals++, BACKOFF_DOUBLINGS_MAX);
+        return ThreadLocalRandom.current().nextLong(nanos / 2, nanos);
     }
 
     boolean wasSent() {

@@ -14,6 +14,7 @@ import io.synap.protocol.error.ErrorCode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,9 @@ final class ResumableSubscription implements Feed {
     private boolean openedBefore;
     /** Whether the subscription has hit LIMIT_REACHED since it was last open. */
     private boolean isLimited;
+
+    /** Why the subscription is being retried. */
+    private @Nullable SynapClientException outage;
 
     private long backoffNanos = RETRY_NANOS_MIN;
     private long reopenAtNanos;
@@ -146,6 +150,7 @@ final class ResumableSubscription implements Feed {
                 // After LIMIT_REACHED only an event resets the backoff, because the limit can be hit again immediately.
                 backoffNanos = isLimited ? backoffNanos : RETRY_NANOS_MIN;
                 isLimited = false;
+                outage = null;
                 position.opened(subscribeResponse);
             }
         }
@@ -172,7 +177,9 @@ final class ResumableSubscription implements Feed {
             if (lostConnection) {
                 state = State.WAITING;
             }
-            shouldRetry = !lostConnection && state != State.OVER && openedBefore && isTransient(reason);
+            shouldRetry = !lostConnection
+                    && state != State.OVER
+                    && (openedBefore ? isTransient(reason) : delaysOpening(reason));
             if (!shouldRetry) {
                 // No subscribe request is in flight, so no close request is needed.
                 currentConnection = null;
@@ -182,7 +189,7 @@ final class ResumableSubscription implements Feed {
             subscriptionRegistry.unregisterName(attemptName);
             subscriptionRegistry.reopen(this);
         } else if (shouldRetry) {
-            warnOfLimit(reason);
+            recordOutage(reason);
             reopen(connection, attemptName);
         } else {
             end(Optional.of(reason));
@@ -202,9 +209,19 @@ final class ResumableSubscription implements Feed {
                 || reason.is(ErrorCode.LIMIT_REACHED);
     }
 
-    /** Logs LIMIT_REACHED once per interruption, because it can persist until an operator acts. */
-    private void warnOfLimit(SynapClientException reason) {
+    /** Whether even a subscription that was never open is retried, until its deadline. */
+    private static boolean delaysOpening(SynapClientException reason) {
+        return reason.is(ErrorCode.HOOK_FAILED) || reason.is(ErrorCode.SHARD_MOVING);
+    }
+
+    synchronized Optional<SynapClientException> outage() {
+        return Optional.ofNullable(outage);
+    }
+
+    /** Also logs LIMIT_REACHED once per interruption, because it can persist until an operator acts. */
+    private void recordOutage(SynapClientException reason) {
         synchronized (this) {
+            outage = reason;
             if (isLimited || !reason.is(ErrorCode.LIMIT_REACHED)) {
                 return;
             }
@@ -222,7 +239,7 @@ final class ResumableSubscription implements Feed {
             }
             wasOpen = state == State.OPEN;
             state = State.WAITING;
-            reopenAtNanos = System.nanoTime() + backoffNanos;
+            reopenAtNanos = System.nanoTime() + ThreadLocalRandom.current().nextLong(backoffNanos / 2, backoffNanos);
             backoffNanos = Math.min(RETRY_NANOS_MAX, 2 * backoffNanos);
         }
         subscriptionRegistry.unregisterName(attemptName);
@@ -234,7 +251,7 @@ final class ResumableSubscription implements Feed {
     }
 
     synchronized boolean isBackoffElapsed(long now) {
-        return reopenAtNanos - now <= 0;
+        return reopenAtNanos - now <= 0 || hasWaitedTooLong(now);
     }
 
     /**
@@ -290,7 +307,7 @@ final class ResumableSubscription implements Feed {
         SynapClientException reason = SynapClientException.ofServer(
                 event.get("code").text(), event.get("error").text());
         if (isTransient(reason)) {
-            warnOfLimit(reason);
+            recordOutage(reason);
             reopen(connection, event.subscription());
         } else {
             end(Optional.of(reason));

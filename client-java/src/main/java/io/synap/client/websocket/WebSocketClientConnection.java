@@ -26,7 +26,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         void answered(OutboundClientCall clientCall);
 
         /** The call is no longer in flight, and has to be sent again. */
-        void repeat(OutboundClientCall clientCall);
+        void repeat(OutboundClientCall clientCall, SynapClientException reason);
 
         void event(WireEvent event);
 
@@ -183,7 +183,10 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
                 && reason.is(ErrorCode.LEADER_LOST)
                 && !clientCall.call.command().isOrdered()) {
             // A command that is not ordered is a read, so it is safe to retry after the leader was lost.
-            owner.repeat(clientCall);
+            owner.repeat(clientCall, reason);
+        } else if (clientCall != null && reason.is(ErrorCode.SHARD_MOVING) && clientCall.pinnedConnection == null) {
+            // The commands of subscriptions are pinned, and have their own retries.
+            owner.repeat(clientCall, reason);
         } else if (clientCall != null) {
             owner.answered(clientCall);
             clientCall.call.failed(isIndeterminate(clientCall, reason) ? indeterminateError(reason) : reason);
@@ -199,7 +202,6 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
                 && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
                         || reason.is(ErrorCode.NO_PERMISSION)
                         || reason.is(ErrorCode.HOOK_REFUSED)
-                        || reason.is(ErrorCode.HOOK_FAILED)
                         || reason.is(ErrorCode.UNAUTHENTICATED));
     }
 

@@ -1,6 +1,7 @@
 package io.synap.client.websocket;
 
 import io.synap.client.callback.OwnThreads;
+import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Call;
 import io.synap.client.transport.CallObserver;
@@ -13,9 +14,11 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A WebSocket connection to one of several endpoints, which reconnects when it is lost. Thread-safe.
@@ -37,11 +40,15 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private final WebSocketDialer dialer;
     private final LongSupplier timerNanos;
     final ClientCallSender callSender;
+    private final TokenRenewal tokenRenewal;
     private final ClientSubscriptionRegistry subscriptionRegistry;
     private final ClientTransportThread readerThread =
             new ClientTransportThread(this::keepConnected, "synap-client-link");
     private final ClientTransportThread senderThread;
     private final ClientTransportThread timerThread = new ClientTransportThread(this::runTimer, "synap-client-timer");
+
+    /** Why there is no connection. Written by the reader thread. */
+    private volatile @Nullable SynapClientException connectionOutage;
 
     /** Confined to the timer. */
     private long lastPingNanos;
@@ -77,13 +84,14 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         this.timerNanos = timerNanos;
         this.options = options;
         this.observers = GuardedObserver.all(observers);
+        this.callSender = new ClientCallSender(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
+        this.tokenRenewal = new TokenRenewal(options, callSender);
         this.dialer = new WebSocketDialer(
                 this,
                 options.inFlightMax(),
                 options.connectTimeout().toNanos(),
                 options.tls(),
-                options.authorization());
-        this.callSender = new ClientCallSender(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
+                tokenRenewal::authorizeHandshake);
         this.subscriptionRegistry = new ClientSubscriptionRegistry(callSender, subscribeTimeout.toNanos());
         this.senderThread = new ClientTransportThread(callSender, "synap-client-sender");
         readerThread.start();
@@ -109,6 +117,18 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     @Override
     public void keepJvmAlive(CompletionStage<?> until) {
         JvmKeepAlive.hold(this, until);
+    }
+
+    @Override
+    public CompletionStage<Void> renewToken(Duration timeout) {
+        return tokenRenewal.hasTokenFunction() ? tokenRenewal.renew(timeout) : Transport.super.renewToken(timeout);
+    }
+
+    @Override
+    public Optional<SynapClientException> outage() {
+        return isClosed()
+                ? Optional.empty()
+                : Optional.ofNullable(connectionOutage).or(tokenRenewal::outage).or(subscriptionRegistry::outage);
     }
 
     @Override
@@ -167,16 +187,23 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             logLost(message);
             callSender.setDisconnectReason(message);
             if (e instanceof LoginRefusedException) {
-                callSender.failUnsent(SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), messageOf(e)));
+                SynapClientException refusal =
+                        SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), messageOf(e));
+                connectionOutage = refusal;
+                callSender.failUnsent(refusal);
+            } else {
+                connectionOutage = SynapClientException.of(ClientFault.NOT_CONNECTED, message, e);
             }
             return false;
         }
         LOG.log(lossLogged ? System.Logger.Level.INFO : System.Logger.Level.DEBUG, "connected to {0}", endpoint);
         lossLogged = false;
+        connectionOutage = null;
         int code = 0;
         String reason = "";
         try {
             observers.forEach(each -> each.connected(endpoint));
+            tokenRenewal.connected(connection);
             subscriptionRegistry.connected(connection);
             if (activate(connection)) {
                 WebSocketFrameInput.Closing closing = connection.readAll();
@@ -195,6 +222,8 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             } else {
                 logLost("connection to " + endpoint + " lost: " + reason);
             }
+            connectionOutage = SynapClientException.repeatable(ClientFault.CONNECTION_LOST, endpoint + ": " + reason);
+            tokenRenewal.disconnected();
             subscriptionRegistry.interrupted();
             callSender.onConnectionLost(connection, code, endpoint + ": " + reason);
             observers.forEach(each -> each.disconnected(endpoint));
@@ -238,8 +267,8 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     }
 
     @Override
-    public void repeat(OutboundClientCall clientCall) {
-        callSender.retry(clientCall);
+    public void repeat(OutboundClientCall clientCall, SynapClientException reason) {
+        callSender.retry(clientCall, reason);
     }
 
     @Override
@@ -282,6 +311,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private void checkTimeoutsAndPing(long now) {
         dialer.failOverdue(now);
         callSender.failOverdue(now);
+        tokenRenewal.onTimerTick(now);
         subscriptionRegistry.onTimerTick(now);
         WebSocketClientConnection open = callSender.connection();
         if (open == null) {
@@ -308,6 +338,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             closing = true;
         }
         callSender.refuseCalls();
+        tokenRenewal.close();
         if (ClientTransportThread.isCurrent()) {
             // Responses arrive on this thread, so another thread must wait for them.
             OwnThreads.BACKGROUND.execute(this::drainAndShutDown);

@@ -87,7 +87,7 @@ final class ConnectTest {
     private static WebSocketDialer dialer() {
         WebSocketClientConnection.Owner nobody = new WebSocketClientConnection.Owner() {
             @Override
-            public void repeat(OutboundClientCall clientCall) {}
+            public void repeat(OutboundClientCall clientCall, SynapClientException reason) {}
 
             @Override
             public void answered(OutboundClientCall clientCall) {}

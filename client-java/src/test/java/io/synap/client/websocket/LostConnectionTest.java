@@ -130,6 +130,31 @@ final class LostConnectionTest {
     }
 
     @Test
+    void callsThatMeetAMigrationAreRetriedWithTheirNumbers() throws Exception {
+        BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>();
+        Script migrating = wire -> {
+            wire.performHandshake();
+            for (int i = 1; i <= 6; i++) {
+                CapturedRequest request = wire.next();
+                seen.add(request);
+                if (i % 3 == 0) {
+                    wire.answer(request.id());
+                } else {
+                    wire.fail(request.id(), "SHARD_MOVING");
+                }
+            }
+            wire.ignoreAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(migrating);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            assertThat(result(call(client, TransportFixtures.WRITE))).isEqualTo("done");
+            assertThat(seen).extracting(CapturedRequest::number).containsExactly(1L, 1L, 1L);
+            assertThat(result(call(client, TransportFixtures.ONCE))).isEqualTo("done");
+            assertThat(server.accepted()).isEqualTo(1);
+        }
+    }
+
+    @Test
     void noLeaderErrorFailsOverToTheNextEndpoint() throws Exception {
         Script cutOff = wire -> {
             wire.fail(wire.performHandshake().next().id(), "NO_LEADER");

@@ -1,0 +1,17 @@
+package io.synap.client.websocket;
+
+import java.util.function.Supplier;
+
+/**
+ * The value of {@link WebSocketOptions#authorization} for tokens that are renewed. Thread-safe if the function is; one
+ * transport never calls it concurrently.
+ */
+public record TokenSource(Supplier<String> function) implements Supplier<String> {
+    static final String SCHEME = "Bearer ";
+
+    /** Returns the value of the header Authorization. */
+    @Override
+    public String get() {
+        return SCHEME + function.get();
+    }
+}
