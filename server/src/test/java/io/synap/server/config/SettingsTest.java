@@ -80,23 +80,7 @@ class SettingsTest {
                         new PresenceConfig(5_000, 10_000, 10_000),
                         defaultRealtime(),
                         new CompletionConfig(1_000, 86_400, 3_600),
-                        new AuthConfig(
-                                true,
-                                Optional.empty(),
-                                Optional.empty(),
-                                3600,
-                                86_400,
-                                "synap-audit",
-                                100_000,
-                                new OidcConfig(
-                                        Optional.empty(),
-                                        Optional.empty(),
-                                        Optional.empty(),
-                                        List.of("RS256"),
-                                        "sub",
-                                        Map.of(),
-                                        30,
-                                        300)),
+                        defaultAuth(),
                         new RateLimitConfig(false, RateLimitPreset.NONE, 1000, 100, 10, 60),
                         defaultLogs(),
                         new MonitorConfig(
@@ -263,6 +247,26 @@ class SettingsTest {
                 1 << 30,
                 Optional.empty(),
                 Optional.empty());
+    }
+
+    private static AuthConfig defaultAuth() {
+        return new AuthConfig(
+                true,
+                Optional.empty(),
+                Optional.empty(),
+                3600,
+                86_400,
+                "synap-audit",
+                100_000,
+                new OidcConfig(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of("RS256"),
+                        "sub",
+                        Map.of(),
+                        30,
+                        300));
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -52,6 +53,7 @@ final class JwksCache implements AutoCloseable {
     private final Clock clock;
     private final BlockingQueue<Waiter> waiters = new ArrayBlockingQueue<>(WAITERS_MAX);
     private final AtomicLong failedFetches = new AtomicLong();
+    private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread thread;
     private volatile KeySet cached = new KeySet(List.of(), 0);
 
@@ -107,14 +109,18 @@ final class JwksCache implements AutoCloseable {
                 }
                 batch.forEach(waiter -> waiter.isCurrent().complete(succeeded));
                 batch.clear();
-                Thread.sleep(FETCH_PAUSE);
+                if (closed.await(FETCH_PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
+                    return;
+                }
                 int seconds = succeeded ? config.refreshSeconds() : Math.min(RETRY_SECONDS, config.refreshSeconds());
                 Waiter first = waiters.poll(seconds - FETCH_PAUSE.toSeconds(), TimeUnit.SECONDS);
                 if (first != null) {
                     batch.add(first);
                 }
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
             waiters.drainTo(batch);
             batch.forEach(waiter -> waiter.isCurrent().complete(false));
         }
@@ -166,6 +172,7 @@ final class JwksCache implements AutoCloseable {
 
     @Override
     public void close() {
+        closed.countDown();
         thread.interrupt();
     }
 }
