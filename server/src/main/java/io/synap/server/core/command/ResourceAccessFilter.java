@@ -175,7 +175,10 @@ public final class ResourceAccessFilter {
 
     private void requireRecordedQueue(byte[] name) {
         NativeByteString queue = new NativeByteString().set(name);
-        requireExplicitQueueGrant(queue);
-        Reference.reachabilityFence(queue);
+        try {
+            requireExplicitQueueGrant(queue);
+        } finally {
+            Reference.reachabilityFence(queue);
+        }
     }
 }

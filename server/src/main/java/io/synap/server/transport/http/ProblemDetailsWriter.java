@@ -71,7 +71,7 @@ final class ProblemDetailsWriter {
     /** Writes a stream without events, because an {@code EventSource} never reconnects after an error status. */
     private static void writeReconnect(HttpServerExchange exchange, ErrorCode code) {
         // The microseconds of the arrival time are the jitter.
-        long delayMillis = RECONNECT_MILLIS_MIN
+        int delayMillis = RECONNECT_MILLIS_MIN
                 + Math.floorMod(exchange.startNanos() / 1_000, RECONNECT_MILLIS_MAX - RECONNECT_MILLIS_MIN);
         exchange.setContentType(HeaderNames.EVENT_STREAM)
                 .addResponseHeader(HeaderNames.CACHE_CONTROL, HeaderNames.NO_STORE_NO_TRANSFORM)
