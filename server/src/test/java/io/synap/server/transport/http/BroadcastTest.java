@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
-import io.synap.server.transport.websocket.WebSocketSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +37,7 @@ final class BroadcastTest {
         """)
     void burstReachesEveryWebSocketAndEventStreamInOrder(
             String socketPath, String streamPath, String command, String payload) throws IOException {
-        HttpServerFixture server = closeLater(new HttpServerFixture(WebSocketSettings.DEFAULTS));
+        HttpServerFixture server = closeLater(new HttpServerFixture(HttpLimits.DEFAULTS));
         RawWebSocketClient publisher = closeLater(RawWebSocketClient.open(server, "/ws"));
         publisher.ask("stream.create", "{'room':'r'}");
         List<RawWebSocketClient> sockets = new ArrayList<>();
@@ -59,6 +58,28 @@ final class BroadcastTest {
             for (String text : burst) {
                 assertThat(sockets.get(i).readText()).contains(text);
                 assertThat(streams.get(i).next()).contains(text);
+            }
+        }
+    }
+
+    @Test
+    void largeEventsThatAreWrittenBeforeTheirTurnKeepTheirOrder() throws IOException {
+        HttpServerFixture server = closeLater(new HttpServerFixture(HttpLimits.DEFAULTS));
+        RawWebSocketClient publisher = closeLater(RawWebSocketClient.open(server, "/ws"));
+        List<RawWebSocketClient> sockets = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            sockets.add(closeLater(RawWebSocketClient.open(server, "/ws")));
+            sockets.getLast().ask("stream.subscribe", "{'room':'r','create':true}");
+        }
+        List<String> events = List.of("first", "x".repeat(800_000), "third");
+
+        for (String text : events) {
+            publisher.command("stream.publish", "{'room':'r','event':'e','data':'" + text + "'}");
+        }
+
+        for (RawWebSocketClient socket : sockets) {
+            for (String text : events) {
+                assertThat(socket.readText()).contains(text);
             }
         }
     }
