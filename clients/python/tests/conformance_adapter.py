@@ -144,7 +144,11 @@ class Adapter:
                 fetch = partial(fetch_token, url := request.get("token_url", ""))
                 token: Any = fetch if self._blocking else lambda: asyncio.to_thread(fetch)
                 self._opened[request["id"]] = kind(
-                    request["urls"], token=token if url else None, backoff=(0.01, 0.1), exact_values=True, **seconds(request, "timeout")
+                    request["urls"],
+                    token=token if url else None,
+                    backoff=(0.01, 0.1),
+                    exact_values=True,
+                    **seconds(request, "timeout"),
                 )
             case "close":
                 await self._call(self._opened[request["target"]].close)
