@@ -55,7 +55,7 @@ final class RespKeyReader {
     private static @Nullable StreamRoom findReadableRoom(RespCommandContext call, long name, int length) {
         ShardAccessor accessor = call.access();
         StreamRoom room = accessor.lockedShard().streams().find(name, length, accessor.now());
-        return room != null && accessor.rooms().hasPermission(Permission.READ, room) ? room : null;
+        return room != null && accessor.rooms().hasPermission(Permission.WATCH, room) ? room : null;
     }
 
     /** Returns the reply of TYPE. A key takes precedence over a room of the same name. */

@@ -83,6 +83,7 @@ final class WatchPermissionTest {
     void redisClientReadsButDoesNotConsume() throws IOException {
         try (RespClient redis = new RespClient(server.respPort())) {
             assertThat(redis.call("AUTH", watcher)).isEqualTo("OK");
+            assertThat(redis.call("EXISTS", "lobby")).isEqualTo(1L);
             for (String line : List.of(
                     "XREADGROUP GROUP archive c STREAMS lobby >",
                     "XACK lobby archive 1-1",
