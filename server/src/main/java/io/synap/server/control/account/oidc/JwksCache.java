@@ -77,15 +77,12 @@ final class JwksCache implements AutoCloseable {
         return failedFetches.get();
     }
 
-    /**
-     * Completes after the next fetch, or after the running one if that brings the key. Fails with ISSUER_UNAVAILABLE or
-     * OVERLOADED.
-     */
+    /** Completes after the next fetch, or after the running one if that brings the key. Fails with ISSUER_UNAVAILABLE. */
     CompletableFuture<Void> refresh(BooleanSupplier hasKey) {
         Waiter waiter = new Waiter(hasKey, new CompletableFuture<>());
         if (!waiters.offer(waiter)) {
             return CompletableFuture.failedFuture(new SynapException(
-                    ErrorCode.OVERLOADED, "too many logins wait for the identity provider's keys; retry later"));
+                    ErrorCode.ISSUER_UNAVAILABLE, "too many logins wait for the identity provider's keys; retry later"));
         }
         return waiter.isCurrent()
                 .completeOnTimeout(false, WAIT_SECONDS_MAX, TimeUnit.SECONDS)

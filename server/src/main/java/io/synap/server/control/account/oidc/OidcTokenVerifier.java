@@ -108,7 +108,7 @@ public final class OidcTokenVerifier implements AutoCloseable {
                 : null;
     }
 
-    /** Fetches the keys, then verifies a token. Fails with WRONG_CREDENTIALS, ISSUER_UNAVAILABLE or OVERLOADED. */
+    /** Fetches the keys, then verifies a token. Fails with WRONG_CREDENTIALS or ISSUER_UNAVAILABLE. */
     public CompletableFuture<VerifiedToken> verifyAfterRefresh(String token) {
         return cache.refresh(() -> isSignedWithCachedKey(token)).thenApply(_ -> {
             VerifiedToken verified = verify(token);
