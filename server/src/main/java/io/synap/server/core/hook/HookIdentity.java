@@ -17,6 +17,7 @@ final class HookIdentity implements ClientIdentity {
     private record CachedPermissions(EffectivePermissions upperBound, EffectivePermissions effective) {}
 
     private final ClientIdentity authenticated;
+    private final ClientIdentity admitted;
     private final ConnectResponse connectResponse;
     private final HookSettings settings;
     private final Clock clock;
@@ -29,9 +30,18 @@ final class HookIdentity implements ClientIdentity {
 
     private volatile @Nullable CachedPermissions cache;
 
-    /** @param authenticated the identity established by the client's credentials */
-    HookIdentity(ClientIdentity authenticated, ConnectResponse connectResponse, HookSettings settings, Clock clock) {
+    /**
+     * @param authenticated the identity established by the client's latest credentials
+     * @param admitted the identity for which the hook was called
+     */
+    HookIdentity(
+            ClientIdentity authenticated,
+            ClientIdentity admitted,
+            ConnectResponse connectResponse,
+            HookSettings settings,
+            Clock clock) {
         this.authenticated = authenticated;
+        this.admitted = admitted;
         this.connectResponse = connectResponse;
         this.settings = settings;
         this.clock = clock;
@@ -94,6 +104,7 @@ final class HookIdentity implements ClientIdentity {
 
     @Override
     public boolean isTokenRevoked() {
-        return authenticated.isTokenRevoked();
+        // An assigned user outlasts a login with another user's token, so the first token still counts.
+        return authenticated.isTokenRevoked() || (assignedUserPermissions != null && admitted.isTokenRevoked());
     }
 }

@@ -183,8 +183,10 @@ public final class HookSession {
     private void applyConnectResponse(ConnectResponse accepted, ConnectionAuthState authState) {
         connectResponse = accepted;
         HookSettings settings = hookClient.settings();
-        authState.restrictIdentity(identity ->
-                identity.hasAccount() ? identity : new HookIdentity(identity, accepted, settings, hookClient.clock()));
+        ClientIdentity admitted = authState.identity();
+        authState.restrictIdentity(identity -> identity.hasAccount()
+                ? identity
+                : new HookIdentity(identity, admitted, accepted, settings, hookClient.clock()));
     }
 
     /**

@@ -188,6 +188,19 @@ class ConnectHookTest {
     }
 
     @Test
+    void assignedUserCannotEscapeADisconnectWithTheTokenOfAnotherUser() throws Exception {
+        BACKEND.on("connect", user, 200, "{'user':'" + user + "'}");
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", token(user))) {
+            assertThat(code(socket.ask("connection.auth", "{'token':'" + token(user + "-other") + "'}")))
+                    .isEqualTo("ok");
+
+            var _ = admin("POST", "/auth/disconnect", "{'username':'" + user + "'}");
+
+            assertThat(socket.next().path("closed").asInt()).isEqualTo(4401);
+        }
+    }
+
+    @Test
     void hookRejectionFailsSseRequestWithReason() {
         BACKEND.on("connect", user, 403, "{'reason':'you are banned'}");
 

@@ -82,7 +82,8 @@ final class JwksCache implements AutoCloseable {
         Waiter waiter = new Waiter(hasKey, new CompletableFuture<>());
         if (!waiters.offer(waiter)) {
             return CompletableFuture.failedFuture(new SynapException(
-                    ErrorCode.ISSUER_UNAVAILABLE, "too many logins wait for the identity provider's keys; retry later"));
+                    ErrorCode.ISSUER_UNAVAILABLE,
+                    "too many logins wait for the identity provider's keys; retry later"));
         }
         return waiter.isCurrent()
                 .completeOnTimeout(false, WAIT_SECONDS_MAX, TimeUnit.SECONDS)
