@@ -52,6 +52,9 @@ public interface SubscriptionHandle {
     /** Starts sending events, after the response is written. Called again whenever a full sink regains capacity. */
     void resume();
 
+    /** Sends the events that wait for their turn in a broadcast, before an orderly end. Can end a slow consumer. */
+    default void sendPendingBroadcasts() {}
+
     /** Closes the subscription after an unsubscribe or a disconnect. No event is sent afterwards. Idempotent. */
     void close();
 }

@@ -154,7 +154,12 @@ public final class SubscriptionRegistry implements SubscriberSession {
 
     @Override
     public boolean unsubscribe(String name) {
-        return find(name) != null && release(name);
+        SubscriptionHandle handle = find(name);
+        if (handle != null) {
+            handle.sendPendingBroadcasts();
+            release(name);
+        }
+        return handle != null;
     }
 
     /** Whether any subscription is to the room or channel with this name. */

@@ -113,6 +113,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     /** Unsubscribes from the given topics, and returns how many of them were subscribed. */
     int removeTopics(List<String> names) {
+        sendPendingBroadcasts();
         int removed = 0;
         for (String name : names) {
             PubSubSubscription subscription = topics.remove(name);
@@ -312,6 +313,11 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         }
         updateBacklogState(!buffer.isEmpty());
         flush();
+    }
+
+    @Override
+    public void sendPendingBroadcasts() {
+        source.pubSub().dispatcher(loop()).catchUp(this);
     }
 
     @Override

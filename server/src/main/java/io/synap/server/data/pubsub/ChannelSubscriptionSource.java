@@ -186,7 +186,8 @@ final class ChannelSubscriptionSource {
         List<String> topics =
                 call.payload().list(call.payload().has(PubSubDescriptors.TOPICS) ? "topics" : "channels", topicsMax);
         int ended = 0;
-        for (ChannelSubscription subscription : subscriptionsBySession.getOrDefault(session, List.of())) {
+        // Iterate over a copy, because a slow consumer removes itself from the list.
+        for (ChannelSubscription subscription : List.copyOf(subscriptionsBySession.getOrDefault(session, List.of()))) {
             if (id == null || id.equals(subscription.id())) {
                 ended += subscription.removeTopics(topics);
             }

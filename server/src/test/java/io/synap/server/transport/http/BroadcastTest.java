@@ -85,6 +85,27 @@ final class BroadcastTest {
     }
 
     @Test
+    void unsubscribeDoesNotOvertakeABroadcast() throws IOException {
+        HttpServerFixture server = closeLater(new HttpServerFixture(HttpLimits.DEFAULTS));
+        RawWebSocketClient socket = closeLater(RawWebSocketClient.open(server, "/ws"));
+        for (int i = 0; i < SUBSCRIBERS; i++) {
+            socket.ask("pubsub.subscribe", "{'topics':['c']}");
+        }
+        int subscribed = SUBSCRIBERS;
+
+        for (String target : List.of("{'subscription':'s1'}", "{'topics':['c']}")) {
+            socket.commands("pubsub.publish", "{'topic':'c','payload':'farewell'}", "pubsub.unsubscribe", target);
+
+            List<String> received = new ArrayList<>();
+            while (received.size() < subscribed + 2) {
+                received.add(socket.readText());
+            }
+            assertThat(received).filteredOn(text -> text.contains("farewell")).hasSize(subscribed);
+            subscribed--;
+        }
+    }
+
+    @Test
     void redisReplyDoesNotOvertakeABroadcast() throws IOException {
         TestServer server = closeLater(TestServer.start("persistence.enabled=false", "server.event_loops=1"));
         RespClient publisher = closeLater(new RespClient(server.respPort()));
