@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <em>pass</em> visits each caught-up subscription once, and yields to the event loop whenever it has used its
  * {@link FanOutBudget}. It then reads the room again, so the remaining subscriptions get later events in the same write.
+ * If retention overtakes the pass, all subscriptions get a copy of the last slice at once, so yielding causes no gap.
  *
  * <p>With many subscribers the fan-out pauses between passes, which batches events. It ends when the last
  * subscription leaves, the room is deleted, or this node stops serving the shard.
@@ -69,8 +70,11 @@ final class RoomFanOut {
     /** The offset at which the current pass reads. */
     private long passStart;
 
-    /** The first slice of a pass that has yielded. It completes the pass if the room is deleted meanwhile. */
+    /** A copy of the last slice while some caught-up subscriptions lack it, in case the room is trimmed or deleted. */
     private @Nullable Bytes savedSlice;
+
+    /** The offset after {@link #savedSlice}. */
+    private long savedSliceEnd;
 
     /** The offset at which the next pass reads. */
     private long position;
@@ -150,8 +154,9 @@ final class RoomFanOut {
         for (int slices = 0; !ended && slices < SLICES_PER_ITERATION; slices++) {
             // Without caught-up subscribers, an empty read still detects that the room was deleted.
             int countMax = caughtUpCount == 0 ? 0 : RoomSliceReader.SLICE_EVENTS;
+            long from = unvisitedCount > 0 ? passStart : position;
             try {
-                if (!read(unvisitedCount > 0 ? passStart : position, countMax)) {
+                if (!read(from, countMax)) {
                     return;
                 }
             } catch (SynapException e) {
@@ -159,16 +164,19 @@ final class RoomFanOut {
                 return;
             }
             long logPositionToSync = reader.takeAwaited();
+            if (savedSlice != null && reader.trimmedTo() > from) {
+                deliverToAll(savedSlice, logPositionToSync);
+                continue;
+            }
             if (unvisitedCount == 0 && !startPass()) {
                 return;
             }
             position = Math.min(position, reader.next());
             deliver(FanOutBudget.subscribers(reader.estimatedBytes()), logPositionToSync);
+            saveSliceIfUndelivered();
             if (unvisitedCount > 0) {
-                savedSlice = savedSlice == null ? reader.save() : savedSlice;
                 break;
             }
-            savedSlice = null;
             if (!reader.hasMore()) {
                 reader.clear();
                 if (position < reader.next()) {
@@ -188,6 +196,25 @@ final class RoomFanOut {
         }
     }
 
+    private void saveSliceIfUndelivered() {
+        if (unvisitedCount == 0 && position >= reader.next()) {
+            savedSlice = null;
+        } else if (savedSlice == null || savedSliceEnd != reader.next()) {
+            savedSlice = reader.save();
+            savedSliceEnd = reader.next();
+        }
+    }
+
+    /** Ends the pass by sending the saved slice without yielding. Subscriptions skip the events that they have. */
+    private void deliverToAll(Bytes saved, long logPositionToSync) {
+        savedSlice = null;
+        reader.restore(identity, saved);
+        position = Math.max(position, reader.next());
+        unvisitedCount = caughtUpCount;
+        deliver(unvisitedCount, logPositionToSync);
+        reader.clear();
+    }
+
     /** Starts a pass with the reader's slice. Returns false if there is nothing to send. */
     private boolean startPass() {
         savedSlice = null;
@@ -196,7 +223,7 @@ final class RoomFanOut {
         }
         throttle();
         unvisitedCount = caughtUpCount;
-        passStart = position;
+        passStart = Math.max(position, reader.trimmedTo());
         position = reader.next();
         return true;
     }
@@ -310,9 +337,7 @@ final class RoomFanOut {
         end();
         long logPositionToSync = reader.takeAwaited();
         if (savedSlice != null) {
-            reader.restore(identity, savedSlice);
-            deliver(unvisitedCount, logPositionToSync);
-            reader.clear();
+            deliverToAll(savedSlice, logPositionToSync);
         }
         for (RoomSubscription subscription : List.copyOf(subscriptions)) {
             subscription.onRoomDeleted(logPositionToSync);

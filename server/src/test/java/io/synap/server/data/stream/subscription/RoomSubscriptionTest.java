@@ -104,6 +104,17 @@ final class RoomSubscriptionTest {
     }
 
     @Test
+    void retentionThatOvertakesAPassCausesNoGap() {
+        List<Subscriber> all = interruptPass(_ -> {
+            lab.create("r", 1, false);
+            lab.append("r", 1, null);
+        });
+
+        Eventually.until(() -> lab.on(() -> all.stream().allMatch(each -> each.count >= 2)));
+        assertThat(all).allSatisfy(each -> assertThat(each.seen()).containsExactly("0", "1"));
+    }
+
+    @Test
     void passCompletesIfTheRoomIsDeletedWhileItYields() {
         List<Subscriber> all = interruptPass(_ -> lab.delete("r"));
 
