@@ -19,6 +19,9 @@ final class BroadcastQueue {
     /** Backpressure applies when this many bytes were broadcast since the oldest subscriber was queued. */
     static final long LAG_BYTES_MAX = 256 * 1024;
 
+    /** The cost of a subscriber that has left. It is low, so that the queue drains faster than clients resubscribe. */
+    private static final int SKIP_COST_BYTES = 32;
+
     private record Entry(PubSubSubscriberState subscriber, long position) {}
 
     private final Executor loop;
@@ -70,7 +73,8 @@ final class BroadcastQueue {
         try {
             long budget = FanOutBudget.SLICE_BYTES;
             while (budget > 0 && !waiting.isEmpty()) {
-                budget -= FanOutBudget.WRITE_COST_BYTES + serveNext();
+                boolean hasLeft = waiting.element().subscriber.isIdle();
+                budget -= (hasLeft ? SKIP_COST_BYTES : FanOutBudget.WRITE_COST_BYTES) + serveNext();
             }
         } finally {
             scheduled = !waiting.isEmpty();
