@@ -79,7 +79,8 @@ class AsyncRenewal:
     async def _log_in(self, connection: int) -> float | None:
         """Returns the seconds until the next renewal."""
         try:
-            token = (await current_token(self._options) or "").strip()
+            token = await current_token(self._options) or ""
+            token = token.strip()
             call = Call("connection.auth", {"token": token}, None, lambda _: self._changed.notify_all(), transient=True)
         except Exception as failure:
             raise UnavailableError("TOKEN_UNAVAILABLE", f"no token: {failure!r}") from failure
