@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
 _PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
-_RENEWAL_SECONDS_MIN, _RENEWAL_SECONDS_MAX = 0.5, 86_400
+RENEWAL_SECONDS_MIN, _RENEWAL_SECONDS_MAX = 0.5, 86_400
 # A server accepts a token for this long after its expiry.
 _LEEWAY_SECONDS = 30
 
@@ -76,7 +76,7 @@ def renewal_delay(token: str, expires_in: float | None = None) -> float | None:
     if (seconds := _seconds_left(token) if expires_in is None else expires_in) is None:
         return None
     # The jitter spreads the clients that have connected together.
-    return min(max(seconds * random.SystemRandom().uniform(0.6, 0.8), _RENEWAL_SECONDS_MIN), _RENEWAL_SECONDS_MAX)
+    return min(max(seconds * random.SystemRandom().uniform(0.6, 0.8), RENEWAL_SECONDS_MIN), _RENEWAL_SECONDS_MAX)
 
 
 def _seconds_left(token: str) -> float | None:

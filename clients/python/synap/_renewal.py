@@ -8,7 +8,7 @@ from functools import partial
 
 from ._calls import Call, log
 from ._http import current_token
-from ._options import Options, pause, renewal_delay
+from ._options import RENEWAL_SECONDS_MIN, Options, pause, renewal_delay
 from ._runtime import Condition, Task
 from .errors import SynapError, UnavailableError
 
@@ -55,7 +55,7 @@ class Renewal:
                 raise type(error)(error.code, error.message) from error.__cause__
 
     def _run(self, connection: int, delay: float | None) -> None:
-        failures = 0
+        failures = expired = 0
         while True:
             with self._changed:
                 self._changed.wait_for(lambda: self._connection != connection or self._requested > self._served, delay)
@@ -64,6 +64,10 @@ class Renewal:
                 requested = self._requested
             try:
                 delay, error, failures = self._log_in(connection), None, 0
+                # The server accepts an expired token during its leeway, and a cache can keep returning it.
+                expired = expired + 1 if delay == RENEWAL_SECONDS_MIN else 0
+                if expired:
+                    delay = max(RENEWAL_SECONDS_MIN, pause(expired - 1, self._options.backoff))
             except SynapError as failure:
                 # The former token stays in effect, so even a refusal is retried.
                 delay, error, failures = pause(failures, self._options.backoff), failure, failures + 1

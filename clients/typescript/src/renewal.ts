@@ -44,11 +44,13 @@ export class TokenRenewal implements LinkUser {
   }
 
   loggedIn(token: string, { payload }: Answer): void {
-    this.#failures = 0;
     const seconds = (payload as { expires_in?: number } | null)?.expires_in ?? secondsLeft(token);
+    // The server accepts an expired token during its leeway, and a cache can keep returning it.
+    const isExpired = seconds <= 0;
+    if (!isExpired) this.#failures = 0;
     if (Number.isNaN(seconds)) return;
     // The jitter spreads the clients that have connected together.
-    const delayMs = seconds * (600 + 200 * Math.random());
+    const delayMs = isExpired ? backoff(this.#link.settings, this.#failures++) : seconds * (600 + 200 * Math.random());
     this.#timer = setTimeout(() => this.#start(), Math.min(Math.max(delayMs, DELAY_MS_MIN), DELAY_MS_MAX));
   }
 

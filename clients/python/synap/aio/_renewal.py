@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 
 from .._calls import Call, log
-from .._options import Options, pause, renewal_delay
+from .._options import RENEWAL_SECONDS_MIN, Options, pause, renewal_delay
 from ..errors import SynapError, UnavailableError
 from ._http import current_token
 from ._runtime import AsyncCondition, AsyncTask
@@ -54,7 +54,7 @@ class AsyncRenewal:
                 raise type(error)(error.code, error.message) from error.__cause__
 
     async def _run(self, connection: int, delay: float | None) -> None:
-        failures = 0
+        failures = expired = 0
         while True:
             with self._changed:
                 await self._changed.wait_for(
@@ -65,6 +65,10 @@ class AsyncRenewal:
                 requested = self._requested
             try:
                 delay, error, failures = await self._log_in(connection), None, 0
+                # The server accepts an expired token during its leeway, and a cache can keep returning it.
+                expired = expired + 1 if delay == RENEWAL_SECONDS_MIN else 0
+                if expired:
+                    delay = max(RENEWAL_SECONDS_MIN, pause(expired - 1, self._options.backoff))
             except SynapError as failure:
                 # The former token stays in effect, so even a refusal is retried.
                 delay, error, failures = pause(failures, self._options.backoff), failure, failures + 1

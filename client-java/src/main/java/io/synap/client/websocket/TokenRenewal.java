@@ -177,10 +177,15 @@ final class TokenRenewal {
     }
 
     private void schedule(OptionalLong secondsLeft) {
-        backoff.reset();
         // The jitter spreads the clients that have connected together.
         double share = ThreadLocalRandom.current().nextDouble(0.6, 0.8);
         long nanos = (long) (share * (double) TimeUnit.SECONDS.toNanos(secondsLeft.orElse(0)));
+        if (secondsLeft.isPresent() && nanos <= 0) {
+            // The server accepts an expired token during its leeway, and a cache can keep returning it.
+            nanos = backoff.next().toNanos();
+        } else {
+            backoff.reset();
+        }
         long delayNanos = Math.min(Math.max(nanos, DELAY_NANOS_MIN), DELAY_NANOS_MAX);
         dueNanos = secondsLeft.isPresent() ? OptionalLong.of(System.nanoTime() + delayNanos) : OptionalLong.empty();
     }
