@@ -47,7 +47,9 @@ final class TokenRenewal {
     private final WebSocketOptions options;
     private final ClientCallSender callSender;
     private final Backoff backoff;
-    private final ReentrantLock functionLock = new ReentrantLock();
+
+    /** Serializes the calls of the token function. It is replaced if a call hangs. */
+    private volatile ReentrantLock functionLock = new ReentrantLock();
 
     /** The header of the last handshake. Confined to the reader thread. */
     private String handshakeHeader = "";
@@ -69,16 +71,32 @@ final class TokenRenewal {
 
     /** Returns the header Authorization for a handshake. */
     String authorizeHandshake() {
+        awaitOrAbandonFunctionCall();
         handshakeHeader = nextHeader();
         return handshakeHeader;
     }
 
+    /** Waits for a renewal of the lost connection, which must not prevent the reconnect if its function hangs. */
+    private void awaitOrAbandonFunctionCall() {
+        ReentrantLock lock = functionLock;
+        try {
+            if (lock.tryLock(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS)) {
+                lock.unlock();
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        functionLock = new ReentrantLock();
+    }
+
     private String nextHeader() {
-        functionLock.lock();
+        ReentrantLock lock = functionLock;
+        lock.lock();
         try {
             return options.authorization().get();
         } finally {
-            functionLock.unlock();
+            lock.unlock();
         }
     }
 
