@@ -211,6 +211,13 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         }
     }
 
+    /** See {@link SubscriptionHandle#sendPendingBroadcasts}. */
+    public void sendPendingBroadcasts() {
+        if (subscription != null) {
+            subscription.sendPendingBroadcasts();
+        }
+    }
+
     private void markEnded() {
         if (!ended) {
             ended = true;

@@ -210,6 +210,11 @@ public final class SubscriptionRegistry implements SubscriberSession {
         });
     }
 
+    /** Calls {@link SubscriptionHandle#sendPendingBroadcasts} for all subscriptions. */
+    public void sendPendingBroadcasts() {
+        new ArrayList<>(sinks.values()).forEach(ConnectionSubscriptionSink::sendPendingBroadcasts);
+    }
+
     /** Closes all subscriptions when the connection closes. */
     public void close() {
         List<ConnectionSubscriptionSink> snapshot = new ArrayList<>(sinks.values());

@@ -45,7 +45,7 @@ final class ConnectionTimeoutSweeper {
         stopped = true;
         sweeper.cancel(false);
         for (RespConnection connection : connections.toArray(RespConnection[]::new)) {
-            connection.abort();
+            connection.closeOnServerStop();
         }
     }
 

@@ -495,6 +495,16 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         closeWhenSent();
     }
 
+    /** Writes the messages that wait for their turn in a fan-out, and closes the connection at once. */
+    void closeOnServerStop() {
+        RespPushBuffer messages = pushBuffer;
+        if (messages != null && !isClosing()) {
+            messages.collectPending();
+            messages.flush();
+        }
+        abort();
+    }
+
     /** Closes the connection at once; unsent output is dropped. */
     void abort() {
         blockReasons.add(RespBlockReasons.CLOSING);

@@ -392,6 +392,9 @@ final class SseStream implements SubscriptionSink {
 
     /** Ends the stream so that its client reconnects. */
     void endForReconnect(ErrorCode reason) {
+        if (reason == ErrorCode.SHUTTING_DOWN && subscription != null) {
+            subscription.sendPendingBroadcasts();
+        }
         flushNow();
         batchesAwaitingSync.clear();
         batch = null;

@@ -444,6 +444,10 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
      * it will not see.
      */
     void closeOnServerStop() {
+        subscriptionRegistry.sendPendingBroadcasts();
+        if (pathSink != null) {
+            pathSink.sendPendingBroadcasts();
+        }
         pipeline.getOrCreateFailover().closeOnEndpointStop();
         if (endpoint.hasSteppedDown() && output.awaitsLogSync()) {
             closingHandshake.abort();
