@@ -785,6 +785,7 @@
         <module>integrations/bom</module>
         <module>integrations/embedded</module>
         <module>integrations/junit</module>
+        <module>integrations/spring-boot-starter</module>
       </modules>
     </profile>
     <!-- .ci/nightly containers: what needs a Docker engine. -->
