@@ -44,9 +44,28 @@ final class CodeBlockSyntaxTest {
                 MarkdownCodeBlock.FRAGMENT,
                 MarkdownCodeBlock.MANUAL,
                 MarkdownCodeBlock.EVENTUALLY,
-                MarkdownCodeBlock.UNCHECKED);
+                MarkdownCodeBlock.UNCHECKED,
+                MarkdownCodeBlock.ORDERS);
         assertThat(blocksAnd("ts fragement", "").stream()
                         .filter(block -> !known.containsAll(block.marks()))
+                        .map(MarkdownCodeBlock::place))
+                .containsExactly(WRONG);
+    }
+
+    @Test
+    void excerptsMatchTheOrdersExample() throws IOException {
+        Path example = CheckoutProcessRunner.CHECKOUT.resolve("docs/examples/orders");
+        StringBuilder sources = new StringBuilder(Files.readString(example.resolve("pom.xml")));
+        try (Stream<Path> files = Files.walk(example.resolve("src"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                sources.append(Files.readString(file));
+            }
+        }
+        String text = sources.toString().replaceAll("\\s+", " ");
+
+        assertThat(blocksAnd("java orders", "record Order() {}").stream()
+                        .filter(block -> block.marked(MarkdownCodeBlock.ORDERS))
+                        .filter(block -> !text.contains(block.text().replaceAll("\\s+", " ")))
                         .map(MarkdownCodeBlock::place))
                 .containsExactly(WRONG);
     }

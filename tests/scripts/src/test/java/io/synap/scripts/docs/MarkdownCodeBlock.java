@@ -22,6 +22,9 @@ record MarkdownCodeBlock(String place, String language, List<String> marks, Stri
     /** The names in the block belong to another program, or are wrong on purpose. */
     static final String UNCHECKED = "unchecked";
 
+    /** The block is an excerpt of {@code docs/examples/orders}. */
+    static final String ORDERS = "orders";
+
     private static final Pattern FILE_NAME = Pattern.compile("\\A(?:#|//|--) ([\\w-]+\\.\\w+)\\n");
     private static final Pattern ANNOUNCED = Pattern.compile("(?m)(?:print|console\\.log)\\(.*\\);? +(?:#|//) (.+)$");
     /** A command continues after a backslash, and while a single quote is open. */

@@ -1,0 +1,3 @@
+package orders;
+
+record Order(String id, String item, int quantity) {}
