@@ -61,6 +61,9 @@
     <synap.test_logs>${project.build.directory}/test-logs</synap.test_logs>
     <surefire.printSummary>false</surefire.printSummary>
     <failsafe.printSummary>false</failsafe.printSummary>
+    <!-- Failsafe itself ignores -DskipTests, which the install commands of the manual pass. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <!-- Also where Maven itself runs on a JDK 25: else programs that it starts take the java of the PATH. -->
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
 
