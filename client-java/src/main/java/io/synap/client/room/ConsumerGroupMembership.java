@@ -7,6 +7,7 @@ import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * A worker's membership in a Kafka-style consumer group, with the partition assignment that the server last reported.
@@ -29,8 +30,8 @@ final class ConsumerGroupMembership {
     private final String group;
     private final String member;
     private final Optional<Duration> sessionTimeout;
-    /** Held during an assignment request, so that concurrent callers share one response. */
-    private final Object refreshLock = new Object();
+    /** Held during an assignment request, so that concurrent callers share one response. A monitor would pin them. */
+    private final ReentrantLock refreshLock = new ReentrantLock();
 
     private volatile MemberAssignment memberAssignment;
     /** The send time of the request that returned the cached assignment. */
@@ -75,8 +76,11 @@ final class ConsumerGroupMembership {
      */
     void heartbeatAndRefresh() {
         heartbeatIfDue();
-        synchronized (refreshLock) {
+        refreshLock.lock();
+        try {
             refreshAssignment();
+        } finally {
+            refreshLock.unlock();
         }
     }
 
@@ -109,11 +113,14 @@ final class ConsumerGroupMembership {
      */
     void releaseRevokedPartitions() {
         long now = System.nanoTime();
-        synchronized (refreshLock) {
+        refreshLock.lock();
+        try {
             update(
                     Caller.await(
                             groups.joinCooperatively(group, member, sessionTimeout, memberAssignment.generation())),
                     now);
+        } finally {
+            refreshLock.unlock();
         }
         heartbeatNanos = now;
     }
@@ -124,16 +131,17 @@ final class ConsumerGroupMembership {
      */
     boolean owns(int partition) {
         if (System.nanoTime() - refreshedNanos > ASSIGNMENT_CACHE_NANOS && groups.isConnected()) {
-            synchronized (refreshLock) {
-                try {
-                    if (System.nanoTime() - refreshedNanos > ASSIGNMENT_CACHE_NANOS) {
-                        refreshAssignment();
-                    }
-                } catch (SynapClientException e) {
-                    if (endsMembership(e)) {
-                        return false;
-                    }
+            refreshLock.lock();
+            try {
+                if (System.nanoTime() - refreshedNanos > ASSIGNMENT_CACHE_NANOS) {
+                    refreshAssignment();
                 }
+            } catch (SynapClientException e) {
+                if (endsMembership(e)) {
+                    return false;
+                }
+            } finally {
+                refreshLock.unlock();
             }
         }
         return memberAssignment.has(partition) && !isSessionOverdue();

@@ -201,15 +201,22 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
      *
      * @param discards whether the events in progress are left uncommitted
      */
-    private synchronized void stopProcessors(Predicate<PartitionProcessor<T>> filter, boolean discards) {
-        for (PartitionProcessor<T> processor : List.copyOf(processors.values())) {
+    private void stopProcessors(Predicate<PartitionProcessor<T>> filter, boolean discards) {
+        List<PartitionProcessor<T>> running;
+        synchronized (this) {
+            running = List.copyOf(processors.values());
+        }
+        for (PartitionProcessor<T> processor : running) {
             if (filter.test(processor)) {
                 if (processor.hasFailed()) {
                     restartNanos = System.nanoTime() + backoff.next().toNanos();
                 }
+                // This sends a request, which must not wait under a monitor.
                 processor.stop(options.grace, discards);
-                processors.remove(processor.partition());
-                stopping.put(processor.partition(), processor);
+                synchronized (this) {
+                    processors.remove(processor.partition());
+                    stopping.put(processor.partition(), processor);
+                }
             }
         }
     }

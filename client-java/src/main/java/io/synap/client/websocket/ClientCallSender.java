@@ -67,6 +67,9 @@ final class ClientCallSender implements Runnable {
     private final Optional<Duration> blockMax;
 
     private final ReentrantLock wireLock = new ReentrantLock();
+
+    /** Orders changes of the connection. A monitor would pin a virtual thread that waits for the send queue. */
+    private final ReentrantLock connectionLock = new ReentrantLock();
     /** Guarded by the wire lock. */
     private final WireWriter frame = new WireWriter(FRAME_BYTES);
 
@@ -227,12 +230,17 @@ final class ClientCallSender implements Runnable {
         }
     }
 
-    private synchronized void abortConnection(WebSocketClientConnection lostConnection) {
-        if (connection == lostConnection) {
-            connection = null;
-            sendQueue.setConnected(false);
+    private void abortConnection(WebSocketClientConnection lostConnection) {
+        connectionLock.lock();
+        try {
+            if (connection == lostConnection) {
+                connection = null;
+                sendQueue.setConnected(false);
+            }
+            lostConnection.abort();
+        } finally {
+            connectionLock.unlock();
         }
-        lostConnection.abort();
     }
 
     /** The loop of the sender. */
@@ -307,9 +315,14 @@ final class ClientCallSender implements Runnable {
     }
 
     /** Switches to a connection. Calls to retry are already in the send queue. */
-    synchronized void use(WebSocketClientConnection next) {
-        connection = next;
-        sendQueue.setConnected(true);
+    void use(WebSocketClientConnection next) {
+        connectionLock.lock();
+        try {
+            connection = next;
+            sendQueue.setConnected(true);
+        } finally {
+            connectionLock.unlock();
+        }
     }
 
     @Nullable
