@@ -49,7 +49,7 @@ final class BenchSuiteOptions {
     @Option(
             names = "--against-home",
             paramLabel = "FOLDER",
-            description = "For cluster.set: another built checkout or unpacked package of Synap to compare with.")
+            description = "For cluster.set and client: another built checkout or unpacked package to compare with.")
     private @Nullable Path baselineHome;
 
     @Option(

@@ -35,6 +35,7 @@ import io.synap.bench.row.ApiBenchmarkContext;
 import io.synap.bench.row.ApiBenchmarkScripts;
 import io.synap.bench.row.BrokerThroughputBenchmark;
 import io.synap.bench.row.BrokerThroughputBenchmark.Spec;
+import io.synap.bench.row.ClientBuildBenchmark;
 import io.synap.bench.row.ClientLibraryBenchmark;
 import io.synap.bench.row.ClusterFanoutBenchmark;
 import io.synap.bench.row.ClusterGrowthBenchmark;
@@ -430,7 +431,13 @@ public final class BenchSuiteRegistry {
     }
 
     private static void client(SuitePlan plan) {
-        plan.add("kv", new ClientLibraryBenchmark()).add("worker", QueueDrainBenchmarks::worker);
+        if (plan.peer(BaselineClusterLauncher.NAME).orElse(null) instanceof BaselineClusterLauncher baseline) {
+            ClientBuildBenchmark builds =
+                    new ClientBuildBenchmark(baseline.cluster().home());
+            plan.add("kv", builds::kv).add("worker", builds::worker);
+        } else {
+            plan.add("kv", new ClientLibraryBenchmark()).add("worker", QueueDrainBenchmarks::worker);
+        }
     }
 
     private static void scaling(SuitePlan plan) {
