@@ -68,6 +68,13 @@ install_python() {
     from_conda 'python3 mypy ruff' python=3.10 mypy=1.20.0 ruff=0.16.9 setuptools wheel pip fastapi uvicorn redis-py
 }
 
+# The oldest JDK that the Java client supports.
+install_jdk17() {
+    if [[ -n ${JAVA17_HOME:-} ]] || compgen -G '/usr/lib/jvm/*-17-*/bin/javac' >/dev/null; then return; fi
+    from_conda '' openjdk=17
+    export JAVA17_HOME=$environment/lib/jvm
+}
+
 # What the tests with the tag ci compare with, or use as a client.
 install_peers() {
     local browsers=(chromium)
@@ -76,6 +83,7 @@ install_peers() {
     from_debian maven:mvn redis-server redis-tools:redis-cli memcached nats-server "${browsers[@]}" prometheus:promtool \
         python3-redis python3-celery python3-rq
     install_python
+    install_jdk17
     from_conda mailpit mailpit=1.30.1
     # For the commands that Redis 7.0 lacks.
     from_conda valkey-server valkey-server=9.1.0

@@ -34,10 +34,19 @@ def _copy_sources(project: Path, folder: Path) -> Path:
     return Path(shutil.copytree(project, folder / "sources", ignore=built))
 
 
+def _jdk() -> Path:
+    """The JDK of the Java adapter. The default is 17, the oldest that the client supports."""
+    if home := os.environ.get("ADAPTER_JAVA_HOME") or os.environ.get("JAVA17_HOME"):
+        return Path(home)
+    for release in sorted(Path("/usr/lib/jvm").glob("*/release")):
+        if re.search(r'JAVA_VERSION="17\b', release.read_text()) and (release.parent / "bin/javac").exists():
+            return release.parent
+    raise Failure("found no JDK 17; set ADAPTER_JAVA_HOME to a JDK 17 or later")
+
+
 def java(folder: Path, origin: str) -> list[str]:
     """Maven installs nothing from Git, so that origin uses the jars too."""
-    launcher = 'SYNAP_JAVA_OPTS=-XshowSettings:properties "$0" version 2>&1'
-    home = re.findall(r"java\.home = (.*)", call("sh", "-c", launcher, CHECKOUT / "synap", folder=folder))[0]
+    home = _jdk()
     libraries = CHECKOUT / "server/target/lib"
     jars = [*libraries.glob("jackson-[acd]*.jar"), *libraries.glob("jspecify-*.jar")]
     if origin == "build":
@@ -48,7 +57,8 @@ def java(folder: Path, origin: str) -> list[str]:
     class_path = os.pathsep.join(map(str, [folder, *path]))
     sources = (CHECKOUT / "client-java/src/test/java/io/synap/conformance").glob("*.java")
     quick = "-XX:TieredStopAtLevel=1"
-    call(f"{home}/bin/javac", f"-J{quick}", "-proc:none", "-cp", class_path, "-d", folder, *sources, folder=folder)
+    options = (f"-J{quick}", "-proc:none", "-encoding", "UTF-8")
+    call(f"{home}/bin/javac", *options, "-cp", class_path, "-d", folder, *sources, folder=folder)
     return [f"{home}/bin/java", quick, "-XX:+UseSerialGC", "-cp", class_path, "io.synap.conformance.ConformanceAdapter"]
 
 

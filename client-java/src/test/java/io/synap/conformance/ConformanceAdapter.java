@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  * Executes the requests of the conformance suite, each on its own thread. With the argument {@code blocking}, a cancel
  * interrupts that thread; otherwise it cancels the future. Thread-safe.
  */
+@SuppressWarnings("UnnamedVariable") // the suite compiles it with JDK 17
 public final class ConformanceAdapter {
     private static final ObjectMapper JSON = new ObjectMapper(
             JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build());

@@ -33,6 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A value of the conformance suite with the codec that a program would use for it. Immutable. */
+@SuppressWarnings("UnnamedVariable") // the suite compiles it with JDK 17
 record EchoValue<T>(T value, Codec<T> codec) {
     static final Map<String, Object> NATIVES = Map.of(
             "ByteBuffer",

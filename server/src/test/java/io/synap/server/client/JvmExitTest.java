@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,9 +36,14 @@ final class JvmExitTest {
         assertThat(server.stop()).isTrue();
     }
 
+    @Test
+    void queueWorkerOutlivesTheMainMethod() throws Exception {
+        openConsumerKeepsTheJvmAliveUntilItOrItsClientIsClosed("queue", false, true);
+    }
+
+    @Tag("nightly")
     @ParameterizedTest
     @CsvSource({
-        "queue, false, true",
         "shared, false, true",
         "ordered, false, true",
         "follow, false, true",
