@@ -26,7 +26,7 @@ class OrderWorker {
         rooms.publish("receipts", new Receipt(order.id(), order.quantity() + " x " + order.item(), Instant.now()));
     }
 
-    @GroupListener(room = "receipts", group = "audit")
+    @GroupListener(room = "receipts", group = "audit", concurrency = "16")
     void audit(Receipt receipt) {
         LoggerFactory.getLogger("audit").info("fulfilled order {}", receipt.orderId());
     }
