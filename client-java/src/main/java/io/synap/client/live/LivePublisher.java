@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.function.Supplier;
 
 /**
  * Publishes the events of a subscription as items. Each subscriber has a separate subscription at the server, which
@@ -22,7 +23,7 @@ public final class LivePublisher<T> implements Flow.Publisher<T> {
     private final Executor executor;
     private final Command command;
     private final Arguments arguments;
-    private final ItemReader<T> reader;
+    private final Supplier<ItemReader<T>> readers;
     private final int buffer;
     private final Optional<String> cursor;
 
@@ -50,6 +51,18 @@ public final class LivePublisher<T> implements Flow.Publisher<T> {
             int buffer,
             Optional<String> cursor,
             ItemReader<T> reader) {
+        this(() -> reader, transport, executor, command, arguments, buffer, cursor);
+    }
+
+    /** @param readers creates a reader for each subscriber, so that a reader may have state */
+    public LivePublisher(
+            Supplier<ItemReader<T>> readers,
+            Transport transport,
+            Executor executor,
+            Command command,
+            Arguments arguments,
+            int buffer,
+            Optional<String> cursor) {
         if (buffer < 1) {
             throw new IllegalArgumentException("buffer must be positive, not " + buffer);
         }
@@ -59,7 +72,7 @@ public final class LivePublisher<T> implements Flow.Publisher<T> {
         this.arguments = arguments;
         this.buffer = buffer;
         this.cursor = cursor;
-        this.reader = reader;
+        this.readers = readers;
     }
 
     void keepJvmAlive(CompletionStage<?> until) {
@@ -69,7 +82,7 @@ public final class LivePublisher<T> implements Flow.Publisher<T> {
     @Override
     public void subscribe(Flow.Subscriber<? super T> subscriber) {
         Objects.requireNonNull(subscriber, "subscriber");
-        LiveFlow<T> flow = new LiveFlow<>(subscriber, executor, reader, buffer);
+        LiveFlow<T> flow = new LiveFlow<>(subscriber, executor, readers.get(), buffer);
         flow.start(transport, new Feed.Request(command, arguments, buffer, cursor));
     }
 }

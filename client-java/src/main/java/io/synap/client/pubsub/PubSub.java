@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
@@ -92,14 +93,14 @@ public final class PubSub<T> {
         }
         channels.forEach(each -> requireNonEmpty("channel", each));
         Arguments arguments = options.addTo(Arguments.none().texts("channels", channels));
-        return subscriber -> new LivePublisher<>(
-                        caller.transport(),
-                        executor,
-                        SUBSCRIBE,
-                        arguments,
-                        options.buffer(),
-                        new PubSubEventDecoder<>(codec))
-                .subscribe(subscriber);
+        return new LivePublisher<>(
+                () -> new PubSubEventDecoder<T>(codec),
+                caller.transport(),
+                executor,
+                SUBSCRIBE,
+                arguments,
+                options.buffer(),
+                Optional.empty());
     }
 
     public CompletionStage<PubSubStats> stats() {

@@ -47,6 +47,7 @@ final class JvmExitTest {
         "shared, false, true",
         "ordered, false, true",
         "follow, false, true",
+        "channel, false, true",
         "pull, false, true",
         "hanging, false, true",
         "background, false, false",
@@ -100,7 +101,9 @@ final class JvmExitTest {
                         main.join();
                         client.queues().blocking().publish(kind, "one");
                         client.rooms().blocking().publish(kind, "one");
-                        HANDLED.await();
+                        do {
+                            client.pubsub().blocking().publish(kind, "one");
+                        } while (!HANDLED.await(100, TimeUnit.MILLISECONDS));
                         IO.println("handled");
                         consumer.close();
                     } catch (Exception e) {
@@ -117,6 +120,7 @@ final class JvmExitTest {
                 case "shared" -> rooms.worker(kind, "shared").handle(_ -> HANDLED.countDown());
                 case "ordered" -> rooms.orderedWorker(kind).handle(_ -> HANDLED.countDown());
                 case "follow" -> Live.forEach(rooms.follow(kind, From.first()), _ -> HANDLED.countDown());
+                case "channel" -> Live.forEach(client.pubsub().subscribe(kind), _ -> HANDLED.countDown());
                 case "pull" -> Live.forEach(rooms.group(kind, "shared").consume("ann"), _ -> HANDLED.countDown());
                 case "hanging" -> {
                     client.queues().worker(kind).handle(_ -> {
