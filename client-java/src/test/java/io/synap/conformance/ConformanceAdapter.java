@@ -65,6 +65,8 @@ public final class ConformanceAdapter {
     }
 
     public static void main(String[] arguments) throws IOException {
+        // The end of the input ends this process, even with open workers.
+        System.setProperty("synap.client.daemon", "true");
         ConformanceAdapter adapter = new ConformanceAdapter(arguments[0].equals("blocking"));
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {

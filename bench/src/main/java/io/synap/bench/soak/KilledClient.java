@@ -27,6 +27,7 @@ record KilledClient(SoakContext run, ChildProcessRegistry children, String queue
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx64m",
+                "-Dsynap.client.daemon=true",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
