@@ -21,13 +21,13 @@ test_one() {
     done
 
     delete_stale_classes
-    rm -rf {.,docs,extensions,tests}/*/target/*-reports
-    maven --quiet -Pmodel,containers -pl "${modules#,}" -am -Dmaven.compiler.useIncrementalCompilation=false \
+    rm -rf {.,docs,extensions,integrations,tests}/*/target/*-reports
+    maven --quiet -Pmodel,containers,integrations -pl "${modules#,}" -am -Dmaven.compiler.useIncrementalCompilation=false \
         -Dtest="$surefire" -Dit.test="$failsafe" -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false \
         -Dsynap.test_logs= -Dsurefire.printSummary -Dfailsafe.printSummary \
         -DforkCount=1 -Dmaven.javadoc.skip "$phase" "$@" || status=$?
     # Without this record, the next full build compiles every file again.
-    rm -f {.,docs,extensions,tests}/*/target/maven-status/*/*/*/inputFiles.lst
+    rm -f {.,docs,extensions,integrations,tests}/*/target/maven-status/*/*/*/inputFiles.lst
     ((status == 0)) || exit "$status"
     summarize_tests
 }
@@ -35,7 +35,7 @@ test_one() {
 # Maven succeeds even if all tests are skipped, or if no method has the name.
 summarize_tests() {
     local report count=0
-    for report in {.,docs,extensions,tests}/*/target/*-reports/TEST-*.xml; do
+    for report in {.,docs,extensions,integrations,tests}/*/target/*-reports/TEST-*.xml; do
         [[ -f $report ]] || continue
         count=$((count + $(grep -c '<testcase ' "$report" || true) - $(grep -c '<skipped' "$report" || true)))
         sed -n 's/.*<skipped.*Exception: /skipped: /p' "$report"
