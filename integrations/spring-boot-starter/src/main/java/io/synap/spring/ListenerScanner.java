@@ -30,6 +30,10 @@ import org.springframework.util.ReflectionUtils;
 final class ListenerScanner {
     private static final System.Logger LOG = System.getLogger(ListenerScanner.class.getName());
 
+    // A group listener prefetches as much as a queue worker.
+    private static final int PREFETCH_MIN = 32;
+    private static final int PREFETCH_PER_HANDLER = 4;
+
     private final ConfigurableListableBeanFactory beans;
     private final SynapClient client;
     private final SynapCodecs codecs;
@@ -111,9 +115,11 @@ final class ListenerScanner {
                 SharedGroupSettings.unchanged(), SharedGroupSettings::maxDeliveries, listener.maxDeliveries());
         SharedGroupSettings settings =
                 withBackoff(limited, limited::backoff, listener.backoffMin(), listener.backoffMax());
+        int concurrency = Integer.parseInt(resolve(listener.concurrency()));
         GroupWorkerBuilder<Object> worker = client.rooms(codecs.forType(method.payloadType(GroupDelivery.class)))
                 .worker(room, group)
-                .concurrency(Integer.parseInt(resolve(listener.concurrency())))
+                .concurrency(concurrency)
+                .prefetch(Math.max(PREFETCH_MIN, PREFETCH_PER_HANDLER * concurrency))
                 .grace(grace);
         return new ListenerEndpoint(
                 name,
