@@ -15,7 +15,15 @@
   <properties>
     <!-- It is a part of the client. -->
     <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
   </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-test-output</artifactId>
+    </dependency>
+  </dependencies>
 
   <build>
     <resources>
