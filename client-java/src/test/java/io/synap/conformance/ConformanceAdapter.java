@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  * Executes the requests of the conformance suite, each on its own thread. With the argument {@code blocking}, a cancel
  * interrupts that thread; otherwise it cancels the future. Thread-safe.
  */
+@SuppressWarnings("UnnamedVariable") // the suite compiles it with JDK 17
 public final class ConformanceAdapter {
     private static final ObjectMapper JSON = new ObjectMapper(
             JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build());
@@ -68,6 +69,8 @@ public final class ConformanceAdapter {
     }
 
     public static void main(String[] arguments) throws IOException {
+        // The end of the input ends this process, even with open workers.
+        System.setProperty("synap.client.daemon", "true");
         ConformanceAdapter adapter = new ConformanceAdapter(arguments[0].equals("blocking"));
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
