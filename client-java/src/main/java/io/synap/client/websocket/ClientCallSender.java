@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -60,6 +61,7 @@ final class ClientCallSender implements Runnable {
     private static final long DRAIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final ClientSessions sessions = new ClientSessions();
+    private final Random random = new Random(System.nanoTime());
     private final ClientSendQueue sendQueue;
     private final int messageBytesMax;
 
@@ -383,11 +385,16 @@ final class ClientCallSender implements Runnable {
     /** Sends a call again: after a backoff if the server has refused it, and at once if its leader was lost. */
     void retry(OutboundClientCall clientCall, SynapClientException reason) {
         if (reason.kind() == ErrorCode.Kind.UNAVAILABLE) {
-            sendQueue.pause(clientCall.backOff(reason));
+            sendQueue.pause(withJitter(clientCall.backOff(reason)));
         } else {
             clientCall.isRetry = true;
         }
         sendQueue.requeue(List.of(clientCall)).forEach(this::failClosed);
+    }
+
+    /** Returns between half and all of a backoff. */
+    long withJitter(long nanos) {
+        return random.nextLong(nanos / 2, nanos);
     }
 
     void onResponse(OutboundClientCall clientCall) {

@@ -5,7 +5,6 @@ import io.synap.client.transport.Call;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -125,8 +124,7 @@ final class OutboundClientCall {
             // No attempt can have been executed, so the call counts as never sent.
             id = 0;
         }
-        long nanos = BACKOFF_NANOS_MIN << Math.min(refusals++, BACKOFF_DOUBLINGS_MAX);
-        return ThreadLocalRandom.current().nextLong(nanos / 2, nanos);
+        return BACKOFF_NANOS_MIN << Math.min(refusals++, BACKOFF_DOUBLINGS_MAX);
     }
 
     boolean wasSent() {

@@ -14,7 +14,6 @@ import io.synap.protocol.error.ErrorCode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -239,7 +238,7 @@ final class ResumableSubscription implements Feed {
             }
             wasOpen = state == State.OPEN;
             state = State.WAITING;
-            reopenAtNanos = System.nanoTime() + ThreadLocalRandom.current().nextLong(backoffNanos / 2, backoffNanos);
+            reopenAtNanos = System.nanoTime() + callSender.withJitter(backoffNanos);
             backoffNanos = Math.min(RETRY_NANOS_MAX, 2 * backoffNanos);
         }
         subscriptionRegistry.unregisterName(attemptName);

@@ -20,7 +20,6 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
@@ -55,6 +54,7 @@ final class TokenRenewal {
     private String handshakeHeader = "";
 
     // Guarded by this.
+    private final SplittableRandom random = new SplittableRandom(System.nanoTime());
     private final List<Request> requests = new ArrayList<>();
     private @Nullable WebSocketClientConnection connection;
     private OptionalLong dueNanos = OptionalLong.empty();
@@ -66,7 +66,7 @@ final class TokenRenewal {
     TokenRenewal(WebSocketOptions options, ClientCallSender callSender) {
         this.options = options;
         this.callSender = callSender;
-        this.backoff = new Backoff(options.backoffMin(), options.backoffMax(), new SplittableRandom());
+        this.backoff = new Backoff(options.backoffMin(), options.backoffMax(), random);
     }
 
     /** Returns the header Authorization for a handshake. */
@@ -196,7 +196,7 @@ final class TokenRenewal {
 
     private void schedule(OptionalLong secondsLeft) {
         // The jitter spreads the clients that have connected together.
-        double share = ThreadLocalRandom.current().nextDouble(0.6, 0.8);
+        double share = random.nextDouble(0.6, 0.8);
         long nanos = (long) (share * (double) TimeUnit.SECONDS.toNanos(secondsLeft.orElse(0)));
         if (secondsLeft.isPresent() && nanos <= 0) {
             // The server accepts an expired token during its leeway, and a cache can keep returning it.

@@ -131,7 +131,7 @@ final class LostConnectionTest {
 
     @Test
     void callsThatMeetAMigrationAreRetriedWithTheirNumbers() throws Exception {
-        BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>();
+        BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>(6);
         Script migrating = wire -> {
             wire.performHandshake();
             for (int i = 1; i <= 6; i++) {
