@@ -72,8 +72,22 @@ def totals(scores: list[Score]) -> dict[str, int]:
         "cause in the first three": sum(each.rank in (1, 2, 3) for each in incidents),
         "findings before the onset": sum(each.false_findings for each in incidents),
         "healthy runs": len(scores) - len(incidents),
+        "healthy runs with a finding": sum(each.false_findings > 0 for each in scores if each.healthy),
         "findings in healthy runs": sum(each.false_findings for each in scores if each.healthy),
     }
+
+
+def print_totals(synap: dict[str, int], baseline: dict[str, int]) -> None:
+    print()
+    for measure, count in synap.items():
+        print(f"{measure:30}{count:>22}{baseline[measure]:>22}")
+
+
+def find_recordings(folders: list[Path]) -> list[Path]:
+    recordings = sorted(truth.parent.resolve() for folder in folders for truth in folder.rglob("truth.json"))
+    if not recordings:
+        sys.exit("no recording found")
+    return recordings
 
 
 def numbered_items(explanation: str) -> list[str]:
@@ -174,9 +188,7 @@ def main() -> None:
     parser.add_argument("--first-min", type=int, default=0, help="fail if fewer causes rank first")
     parser.add_argument("--false-max", type=int, default=sys.maxsize, help="fail if healthy runs have more findings")
     options = parser.parse_args()
-    recordings = sorted(truth.parent for folder in options.folders for truth in folder.rglob("truth.json"))
-    if not recordings:
-        parser.error("no recording found")
+    recordings = find_recordings(options.folders)
     print(f"{'':30}{'Synap':>22}{'baseline':>22}\n{'':30}{' detected  rank  false' * 2}")
     scores = []
     with synap_server(options.checkout) as projects:
@@ -184,9 +196,7 @@ def main() -> None:
             scores.append(evaluate(projects, recording, options.replies))
             print(f"{recording.name:30}", *scores[-1], sep="", flush=True)
     synap, baseline = (totals(list(column)) for column in zip(*scores))
-    print()
-    for measure in synap:
-        print(f"{measure:30}{synap[measure]:>22}{baseline[measure]:>22}")
+    print_totals(synap, baseline)
     if (
         synap["detected"] < options.detected_min
         or synap["cause first"] < options.first_min

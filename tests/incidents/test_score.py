@@ -1,9 +1,12 @@
 """The scoring rules, as examples."""
 
+import json
 import unittest
 
+from new_errors import Cause, compare, leaves_trace, new_errors_by_count
 from scenarios import SETS
 from score import Answer, most_frequent_new_error, numbered_items, score
+from score_public import Outcome, measures, reported_causes
 from truth import Incident, Truth
 
 DISK_FULL = Truth(1, 0, 360_000, {}, Incident("orders", 200_000, "No space"))
@@ -43,3 +46,24 @@ class ScoringTest(unittest.TestCase):
             for name, scenario in scenarios.items():
                 if fault := scenario.fault:
                     self.assertFalse(Incident(fault.service, 0, fault.cause).is_named_by(symptoms), name)
+
+
+class PublicScoringTest(unittest.TestCase):
+    def test_baseline_ignores_known_errors_with_other_values(self) -> None:
+        wrapped = json.dumps({"log": json.dumps({"severity": "error", "message": "disk full"})})
+        lines = ["ERROR no order 7f", "INFO error page", "WARN slow", "ERROR rare", wrapped, wrapped]
+        causes = new_errors_by_count(compare("orders", lines, ["ERROR no order 12"]))
+        self.assertEqual([cause.evidence for cause in causes], ["error disk full", "ERROR rare"])
+
+    def test_trace_is_a_new_or_rising_problem_that_points_to_the_service(self) -> None:
+        lines = ["WARN cart:80 is down"] * 3
+        rising = compare("web", lines, [lines[0], "INFO ok", "INFO ok"])
+        self.assertEqual([leaves_trace(rising, service) for service in ("web", "cart", "car")], [True, True, False])
+        self.assertFalse(leaves_trace(compare("web", lines, lines), "cart"))
+
+    def test_a_caller_that_names_the_cause_is_counted_separately(self) -> None:
+        causes = reported_causes({"anomalies": [{"change": {"service": "web.log", "evidence": "cart is down"}}, {}]})
+        self.assertEqual(causes, [Cause("web", "cart is down"), Cause("", "")])
+        counts = measures([Outcome("cart", True, True, causes), Outcome(None, False, False, causes)])
+        self.assertEqual((counts["cause first"], counts["cause first or named"]), (0, 1))
+        self.assertEqual(counts["healthy runs with a finding"], 1)
