@@ -184,11 +184,15 @@ def opsbench_boutique(clone: Clone) -> Iterator[Case]:
         else:
             caller = [line for line in logs["checkoutservice"] if "failed to send order confirmation" not in line]
             healthy[name] = logs | {"checkoutservice": caller}
-    baseline = healthy.pop(max(healthy, key=lambda name: len(healthy[name])))
+    baseline = healthy.pop(max(healthy, key=lambda name: (len(healthy[name]), -count_problems(healthy[name]))))
     for case in incidents.values():
         yield replace(case, baseline=baseline)
     for name, logs in healthy.items():
         yield Case(f"healthy-{name}", without(logs, "emailservice"), without(baseline, "emailservice"))
+
+
+def count_problems(logs: Logs) -> int:
+    return sum(problem.count for service, lines in logs.items() for problem in compare(service, lines, []))
 
 
 def without(logs: Logs, service: str) -> Logs:

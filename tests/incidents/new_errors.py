@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 ERROR_LEVELS = ("error", "err", "fail", "severe", "crit", "critical", "fatal", "panic")
 WARNING_LEVELS = ("warn", "warning")
-LEVEL = re.compile(rf"(?<![\w./])({'|'.join(ERROR_LEVELS + WARNING_LEVELS)}|info|note|notice|debug|trace)(?![\w./])")
+LEVEL = re.compile(rf"(?<![\w./-])({'|'.join(ERROR_LEVELS + WARNING_LEVELS)}|info|note|notice|debug|trace)(?![\w./-])")
 HEADER_CHARS_MAX = 80
 TEMPLATE_WORDS_MAX = 40
 SIMILARITY_MIN = 0.8

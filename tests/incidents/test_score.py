@@ -51,7 +51,7 @@ class ScoringTest(unittest.TestCase):
 class PublicScoringTest(unittest.TestCase):
     def test_baseline_ignores_known_errors_with_other_values(self) -> None:
         wrapped = json.dumps({"log": json.dumps({"severity": "error", "message": "disk full"})})
-        lines = ["ERROR no order 7f", "INFO error page", "WARN slow", "ERROR rare", wrapped, wrapped]
+        lines = ["ERROR no order 7f", "INFO error page", "on-error-retry", "WARN slow", "ERROR rare", wrapped, wrapped]
         causes = new_errors_by_count(compare("orders", lines, ["ERROR no order 12"]))
         self.assertEqual([cause.evidence for cause in causes], ["error disk full", "ERROR rare"])
 
