@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * detectors. Errors are classified per variant: the records of a pattern that share a level and exception. Confined to
  * one thread.
  */
-final class AnalysisReportBuilder {
+public final class AnalysisReportBuilder {
     /** The limit for each of three selections: the most frequent, error and critical patterns. */
     private static final int TOP_PATTERNS = 25;
 
@@ -53,20 +54,31 @@ final class AnalysisReportBuilder {
     private final CorrelationDetector correlationDetector;
 
     AnalysisReportBuilder(LogProjectStore store, String project, PatternLookup patternLookup) {
-        this.patternLookup = patternLookup;
-        classifier = PatternClassifier.of(store, project);
-        correctedIds = classifier.correctedPatternIds().stream().collect(Collectors.groupingBy(patternLookup::idOf));
-        bottleneckDetector = new BottleneckDetector(patternLookup);
-        correlationDetector = new CorrelationDetector(patternLookup, CorrelationDetector.Options.ERRORS);
-        ZoneId zone = ZoneId.of(store.metadata().project(project).timeZone());
-        anomalyDetector = new AnomalyDetector(
+        this(
                 patternLookup,
-                AnomalyDetector.Options.of(AnomalySensitivity.MEDIUM, zone),
-                classifier,
+                PatternClassifier.of(store, project),
+                ZoneId.of(store.metadata().project(project).timeZone()),
                 new LogSourceNameLookup(store.metadata(), project)::of);
     }
 
-    void add(Found record) {
+    /** @param sourceNames gives the name for the id of a source or file */
+    public AnalysisReportBuilder(
+            PatternLookup patternLookup, PatternClassifier classifier, ZoneId zone, UnaryOperator<String> sourceNames) {
+        this.patternLookup = patternLookup;
+        this.classifier = classifier;
+        correctedIds = classifier.correctedPatternIds().stream().collect(Collectors.groupingBy(patternLookup::idOf));
+        bottleneckDetector = new BottleneckDetector(patternLookup);
+        correlationDetector = new CorrelationDetector(patternLookup, CorrelationDetector.Options.ERRORS);
+        anomalyDetector = new AnomalyDetector(
+                patternLookup, AnomalyDetector.Options.of(AnomalySensitivity.MEDIUM, zone), classifier, sourceNames);
+    }
+
+    /** Adds a record of a healthy run, which the report does not count. Call before {@link #add}. */
+    public void addBaseline(Found record) {
+        anomalyDetector.add(record);
+    }
+
+    public void add(Found record) {
         counter.add(record);
         bottleneckDetector.add(record);
         // Clear the pattern of records beyond the pattern limit, to bound heap usage.
@@ -76,12 +88,17 @@ final class AnalysisReportBuilder {
     }
 
     /** Adds a warning about the input to the summary. */
-    void addWarning(String warning) {
+    public void addWarning(String warning) {
         warnings.add(warning);
     }
 
     long lines() {
         return counter.lines;
+    }
+
+    /** Builds the report of an input that was read completely. */
+    public AnalysisReport build() {
+        return runDetectorsAndBuild(1, null).report();
     }
 
     /**

@@ -8,6 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +87,11 @@ public final class StoredPatternReader {
     /** Streams all patterns. A pattern that changes during the scan can appear twice; the later version wins. */
     public Stream<PatternSummary> summaries() {
         return summaries(allStoredPatterns.get().map(StoredPattern::readHead));
+    }
+
+    /** Builds a lookup from patterns in their stored form. */
+    public static PatternLookup lookupOf(Collection<byte[]> stored) {
+        return new StoredPatternReader(stored::stream, Stream::empty).loadLookup();
     }
 
     /** Keeps the summaries of all patterns on the heap: about 250 bytes and the template of each. */
