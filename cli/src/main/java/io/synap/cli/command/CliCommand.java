@@ -32,6 +32,7 @@ public final class CliCommand implements CliCommandNode {
     private final List<CliParameter<?>> exclusiveOptions = new ArrayList<>();
     private final List<CliParameter<?>> parameters;
     private Consumer<UsageMessageSpec> usageCustomizer = _ -> {};
+    private List<CliParameter<?>> globalOptions = GlobalCliOptions.ALL;
     private Action action = _ -> ExitCodes.OK;
 
     /** The confirmation prompt; empty if the command needs no confirmation. */
@@ -68,6 +69,12 @@ public final class CliCommand implements CliCommandNode {
     /** Adds options, of which exactly one is required. */
     public CliCommand oneOf(CliParameter<?>... options) {
         exclusiveOptions.addAll(List.of(options));
+        return this;
+    }
+
+    /** Leaves out the connection options. */
+    public CliCommand withoutServer() {
+        globalOptions = GlobalCliOptions.WITHOUT_SERVER;
         return this;
     }
 
@@ -132,7 +139,7 @@ public final class CliCommand implements CliCommandNode {
             add(spec, arguments, parameter, position);
             position += parameter.isOption() ? 0 : 1;
         }
-        GlobalCliOptions.ALL.forEach(option -> add(spec, arguments, option, 0));
+        globalOptions.forEach(option -> add(spec, arguments, option, 0));
         spec.parser().unmatchedOptionsArePositionalParams(parameters.stream().anyMatch(CliParameter::canBeNegative));
         spec.usageMessage().description(description).sortOptions(false).abbreviateSynopsis(true);
         usageCustomizer.accept(spec.usageMessage());

@@ -63,6 +63,8 @@ final class GlobalCliOptions {
             QUIET,
             HELP);
 
+    static final List<CliParameter<?>> WITHOUT_SERVER = List.of(FORMAT, COLOR, QUIET, HELP);
+
     private GlobalCliOptions() {}
 
     static List<String> servers(CliInvocation invocation) {

@@ -27,19 +27,6 @@ final class LogFormatCliCommands {
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "name", "");
     private static final CliParameter<Path> FILE =
             CliParameter.file("FILE", "", "Log file to sample, optionally gzipped; - for standard input.");
-    private static final List<CliParameter<?>> DEFINITION = List.of(
-            CliParameter.text(
-                    "--pattern PATTERN", "pattern", "Layout of a line, such as '%%{time} [%%{level}] %%{message}'."),
-            CliParameter.pairs(
-                    "--field ROLE=NAME", "fields", "Field of JSON, logfmt or CSV, such as time=when; can be repeated."),
-            CliParameter.text(
-                    "--time-layout LAYOUT",
-                    "time_layout",
-                    "Timestamp layout in strftime syntax; default: auto-detected."),
-            CliParameter.text(
-                    "--entry-start PATTERN", "entry_start", "Pattern for the first line of a multiline entry."),
-            CliParameter.pairs(
-                    "--level NAME=LEVEL", "levels", "Map a custom level name, such as E7=error; can be repeated."));
 
     private LogFormatCliCommands() {}
 
@@ -52,11 +39,11 @@ final class LogFormatCliCommands {
                     return ExitCodes.OK;
                 });
         formats.command("preview", "Show how a log is parsed, optionally with a draft of a format.", PROJECT, FILE)
-                .with(DEFINITION)
+                .with(LogFormatOptions.ALL)
                 .with(CliParameter.text("--name NAME", "name", "The format that the draft replaces."))
                 .runs(LogFormatCliCommands::preview);
         formats.command("set", "Add or replace a format. It applies to lines ingested afterwards.", PROJECT, NAME)
-                .with(DEFINITION)
+                .with(LogFormatOptions.ALL)
                 .calls("logs.set_format", CliResultPrinter.done("OK"));
         formats.command("show", "Show a format.", PROJECT, NAME).calls("logs.get_format", CliResultPrinter.result());
         formats.command("delete", "Delete a format. Its records are retained.", PROJECT, NAME)

@@ -42,6 +42,7 @@ public final class RootCliCommand {
             commandLine.setExecutionExceptionHandler(
                     (failure, command, parsed) -> FatalErrorReporter.report(failure, command.getErr()));
             Objects.requireNonNull(commandLine.getSubcommands().get("logs"))
+                    .addSubcommand("analyze", AnalyzeLogsCommand.command().toSpec(context, List.of()))
                     .addSubcommand("worker", LogWorkerCommand.command().toSpec(context, List.of()));
             CliCommandRegistry.addTo(commandLine, context, arguments);
             CliCommandRegistry.addToGroup(commandLine, "config", ConfigCheckCommand::new);

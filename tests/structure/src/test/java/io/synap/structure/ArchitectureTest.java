@@ -216,8 +216,8 @@ final class ArchitectureTest {
     void logAnalysisLayersDependOnlyOnLowerLayers() {
         List<String> allowed =
                 new ArrayList<>(List.of("extension", "client", "protocol", "analysis", "logs.descriptor"));
-        for (String layer :
-                List.of("parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "admin")) {
+        for (String layer : List.of(
+                "parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "offline", "admin")) {
             moduleSeesOnly("logs." + layer, allowed.toArray(String[]::new));
             allowed.add("logs." + layer);
         }

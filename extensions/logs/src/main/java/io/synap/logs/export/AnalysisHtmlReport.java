@@ -81,10 +81,10 @@ final class AnalysisHtmlReport {
         }
         renderAbout();
         return html.add(
-                        "</main>\n<footer>Made by Synap on {} ({}) from the analysis {}.</footer></body></html>\n",
+                        "</main>\n<footer>Made by Synap on {} ({}){}.</footer></body></html>\n",
                         valueFormat.time(document.path("exported_ms").asLong()),
                         valueFormat.zone(),
-                        text(document, "id"))
+                        text(document, "id").isEmpty() ? "" : " from the analysis " + text(document, "id"))
                 .toString();
     }
 
@@ -309,6 +309,13 @@ final class AnalysisHtmlReport {
                         .propertyStream()
                         .map(this::formatFilter)
                         .collect(Collectors.joining("; ")));
+        renderDefinition(
+                "Baseline",
+                document.path("files")
+                        .valueStream()
+                        .filter(file -> file.path("baseline").asBoolean())
+                        .map(file -> text(file, "path"))
+                        .collect(Collectors.joining(", ")));
         renderDefinition("Input read", percent(quality.completion()));
         if (quality.accuracy() != null) {
             renderDefinition(

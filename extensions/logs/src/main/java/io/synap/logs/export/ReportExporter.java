@@ -124,11 +124,17 @@ public final class ReportExporter {
 
     private ObjectNode buildDocument(CompletedAnalysis analysis, boolean isShared) {
         LogSourceNameLookup names = new LogSourceNameLookup(store.metadata(), analysis.project());
-        LogProjectDefinition project = project(analysis);
+        return document(analysis, project(analysis).name(), names, store.nowMillis())
+                .set("suggestions", suggestions(analysis, isShared));
+    }
+
+    /** Builds the part of the JSON report that needs no store. */
+    public static ObjectNode document(
+            CompletedAnalysis analysis, String projectName, LogSourceNameLookup names, long nowMillis) {
         ObjectNode json = SnakeCaseJson.object()
                 .put("id", analysis.id())
-                .put("project", project.id())
-                .put("project_name", project.name())
+                .put("project", analysis.project())
+                .put("project_name", projectName)
                 .put("name", analysis.name())
                 .put("kind", analysis.kind())
                 .put("file", analysis.file().isEmpty() ? null : analysis.file())
@@ -141,11 +147,10 @@ public final class ReportExporter {
                                 : null)
                 .put("created_ms", analysis.createdMs())
                 .put("ended_ms", analysis.endedMs())
-                .put("exported_ms", store.nowMillis())
+                .put("exported_ms", nowMillis)
                 .putNull("records_missing");
         json.set("filters", analysis.filters());
-        json.set("result", result(analysis, names));
-        return json.set("suggestions", suggestions(analysis, isShared));
+        return json.set("result", result(analysis, names));
     }
 
     private static JsonNode result(CompletedAnalysis analysis, LogSourceNameLookup names) {

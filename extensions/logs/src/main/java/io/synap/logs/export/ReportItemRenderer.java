@@ -92,7 +92,10 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                 "<span>{}</span>",
                 valueFormat.span(
                         anomaly.path("from_ms").asLong(), anomaly.path("to_ms").asLong()));
-        for (String field : List.of("source_name", "session")) {
+        if (anomaly.has("location")) {
+            html.add("<bdi>{}</bdi>", ReportValueFormat.location(anomaly));
+        }
+        for (String field : anomaly.has("location") ? List.of("session") : List.of("source_name", "session")) {
             if (anomaly.hasNonNull(field) && !text(anomaly, field).equals(text(document, "file_name"))) {
                 html.add("<bdi>{}</bdi>", text(anomaly, field));
             }

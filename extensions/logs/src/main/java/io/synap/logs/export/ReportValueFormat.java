@@ -1,5 +1,6 @@
 package io.synap.logs.export;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -38,6 +39,16 @@ record ReportValueFormat(ZoneId zone) {
                 .round(new MathContext(3))
                 .stripTrailingZeros()
                 .toPlainString();
+    }
+
+    /** Formats the file and line of a finding or pattern; empty if it has none. An export has entries instead of lines. */
+    static String location(JsonNode item) {
+        JsonNode location = item.path("location");
+        if (location.isMissingNode()) {
+            return "";
+        }
+        return location.path("file").asText()
+                + (location.has("line") ? ":" + location.path("line") : ", entry " + location.path("entry"));
     }
 
     static String capitalize(String word) {

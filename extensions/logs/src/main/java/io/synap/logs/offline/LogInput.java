@@ -1,33 +1,29 @@
 package io.synap.logs.offline;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
+import io.synap.logs.store.UploadedFileIds;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Stream;
 
-/** A log to analyse. Immutable. */
-public record LogInput(String path, String name, Opener opener) {
-    /** Opens the content, at most once. */
-    public interface Opener {
-        InputStream open() throws IOException;
+/**
+ * One file of an analysis. Immutable.
+ *
+ * @param index its position among the files
+ * @param name the name that it would have as an upload, from which its service name is derived
+ * @param bytes its size before decompression, or {@link #UNKNOWN_SIZE}
+ */
+record LogInput(int index, Path path, String name, long bytes, boolean isBaseline) {
+    static final Path STANDARD_INPUT = Path.of("-");
+    static final String STANDARD_INPUT_NAME = "stdin";
+    static final long UNKNOWN_SIZE = -1;
+
+    String id() {
+        return UploadedFileIds.of(index);
     }
 
-    /** Lists files, and the files below folders. */
-    public static List<LogInput> list(List<Path> paths) throws IOException {
-        List<LogInput> inputs = new ArrayList<>();
-        for (Path path : paths) {
-            try (Stream<Path> files = Files.walk(path)) {
-                files.filter(Files::isRegularFile)
-                        .sorted()
-                        .forEach(file -> inputs.add(new LogInput(
-                                file.toString(),
-                                String.valueOf(file.getFileName()),
-                                () -> Files.newInputStream(file))));
-            }
-        }
-        return inputs;
+    String displayPath() {
+        return displayPath(path);
+    }
+
+    static String displayPath(Path path) {
+        return path.equals(STANDARD_INPUT) ? STANDARD_INPUT_NAME : path.toString();
     }
 }

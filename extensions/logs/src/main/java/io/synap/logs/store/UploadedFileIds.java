@@ -12,7 +12,11 @@ public final class UploadedFileIds {
     private UploadedFileIds() {}
 
     public static String random() {
-        return PREFIX + HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits());
+        return of(UUID.randomUUID().getLeastSignificantBits());
+    }
+
+    public static String of(long number) {
+        return PREFIX + HexFormat.of().toHexDigits(number);
     }
 
     /** Whether this source is an uploaded file. */

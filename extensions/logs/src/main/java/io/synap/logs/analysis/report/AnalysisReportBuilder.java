@@ -96,9 +96,9 @@ public final class AnalysisReportBuilder {
         return counter.lines;
     }
 
-    /** Builds the report of an input that was read completely. */
-    public AnalysisReport build() {
-        return runDetectorsAndBuild(1, null).report();
+    /** Like {@link #runDetectorsAndBuild}, for a report that is not stored. */
+    public AnalysisReport build(double completion, @Nullable String partialReason) {
+        return runDetectorsAndBuild(completion, partialReason).report();
     }
 
     /**

@@ -17,6 +17,10 @@ public final class LogSourceNameLookup {
         byId.values().removeIf(String::isEmpty);
     }
 
+    public LogSourceNameLookup(Map<String, String> namesById) {
+        byId.putAll(namesById);
+    }
+
     /** Returns the display name, falling back to the id. */
     public String of(String id) {
         return byId.getOrDefault(id, id);

@@ -27,6 +27,12 @@ public final class ServiceNameResolver {
         this.sourceNames = sourceNames;
     }
 
+    /** Returns the service name of a file whose records name none. */
+    public static String ofFileName(String file) {
+        String name = ROTATION.matcher(file).replaceAll("");
+        return name.isEmpty() ? file : name;
+    }
+
     /** Returns the service name. Rotation suffixes are stripped, so that all files of one log share a name. */
     public String of(Found record) {
         String name = LoggedRequest.firstAttribute(record.entry(), ATTRIBUTES);
@@ -40,9 +46,9 @@ public final class ServiceNameResolver {
             String file = record.entry().fields().getOrDefault("log.file.name", sourceNames.apply(record.source()));
             if (!file.equals(lastFile)) {
                 lastFile = file;
-                lastName = ROTATION.matcher(file).replaceAll("");
+                lastName = ofFileName(file);
             }
-            name = lastName.isEmpty() ? file : lastName;
+            name = lastName;
         }
         return TextTruncation.truncate(name, NAME_CHARS_MAX);
     }

@@ -69,14 +69,18 @@ public final class UploadedFileWarnings {
 
     /** Returns the parsing warnings as sentences. */
     public List<String> parsingWarnings(UploadedFileMetadata file) {
-        LogSourceProgress progress = progress(file);
+        return parsingWarnings(progress(file), "add its format to the project and upload it again");
+    }
+
+    /** @param formatHint a clause that tells the user how to supply a custom format */
+    public static List<String> parsingWarnings(LogSourceProgress progress, String formatHint) {
         List<String> warnings = new ArrayList<>();
         if (progress.untimedEntries() * 100 > progress.entries() * UNTIMED_PERCENT_MAX) {
             boolean isUnknown = 2 * progress.formats().getOrDefault(ParsedLogEntry.UNPARSED, 0L) > progress.entries();
             warnings.add((isUnknown ? "Its format was not recognized. " : "") + "No time was found in "
                     + progress.untimedEntries() + " of " + progress.entries()
-                    + " entries, which have the time of an earlier entry or of the upload. If the file has times, add"
-                    + " its format to the project and upload it again.");
+                    + " entries, which have the time of an earlier entry or of their ingestion. If the file has times, "
+                    + formatHint + ".");
         }
         long truncated = progress.problems().getOrDefault(IngestProblem.CUT.text(), 0L);
         if (truncated > 0) {

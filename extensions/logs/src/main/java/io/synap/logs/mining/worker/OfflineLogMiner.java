@@ -27,12 +27,14 @@ public final class OfflineLogMiner {
     private final LogAnalysisCounters counters = new LogAnalysisCounters();
     private final LogPatternRegistry patterns;
     private final ZoneId zone;
+    private final ProjectLogFormats formats;
     private final long nowMillis;
 
     /** @param bytesMax about how much heap the patterns may use */
-    public OfflineLogMiner(long bytesMax, ZoneId zone, long nowMillis) {
+    public OfflineLogMiner(long bytesMax, ZoneId zone, ProjectLogFormats formats, long nowMillis) {
         patterns = new LogPatternRegistry(bytesMax);
         this.zone = zone;
+        this.formats = formats;
         this.nowMillis = nowMillis;
     }
 
@@ -44,7 +46,9 @@ public final class OfflineLogMiner {
         List<RawLogLine> lines = new ArrayList<>();
         long chars = 0;
         for (String line = reader.next(); line != null; line = reader.next()) {
-            if (RawLineBatch.isFull(lines.size(), chars, multilineDetector.advanceAndGuessContinuation(line))) {
+            if (RawLineBatch.isFull(lines.size(), chars, multilineDetector.advanceAndGuessContinuation(line))
+                    && RawLineBatch.isFull(
+                            lines.size(), chars, formats.compiled().mayContinue(line))) {
                 sink.accept(mineBatch(fileId, source, lines, Map.of()));
                 lines.clear();
                 chars = 0;
@@ -58,8 +62,8 @@ public final class OfflineLogMiner {
 
     private List<LogRecord> mineBatch(
             String fileId, LogSourceParseState source, List<RawLogLine> lines, Map<IngestProblem, Long> problems) {
-        RawLineBatch batch = new RawLineBatch(
-                fileId, zone, "", /* last= */ false, /* fromFile= */ true, problems, lines, ProjectLogFormats.NONE);
+        RawLineBatch batch =
+                new RawLineBatch(fileId, zone, "", /* last= */ false, /* fromFile= */ true, problems, lines, formats);
         LineBatchMiner miner = new LineBatchMiner(batch, nowMillis, source, patterns, counters);
         miner.mine();
         source.recordBatch(batch, miner.counts, nowMillis, "");

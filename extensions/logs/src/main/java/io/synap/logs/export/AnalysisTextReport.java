@@ -1,0 +1,209 @@
+package io.synap.logs.export;
+
+import static io.synap.extension.text.HtmlBuilder.text;
+import static io.synap.logs.export.ReportValueFormat.count;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.analysis.anomaly.AnomalyFinding;
+import io.synap.logs.analysis.report.AnalysisReport;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/** Renders the report of local files as one screen of text. Confined to one thread. */
+final class AnalysisTextReport {
+    private static final int LABEL_COLUMNS = 14;
+    private static final int COLUMNS_MIN = 60;
+    /** Further findings are added while the screen is shorter than this. */
+    private static final int FINDING_ROWS = 16;
+
+    private static final int PARAGRAPH_ROWS_MAX = 4;
+    private static final int ERRORS_MAX = 3;
+    private static final int NOTES_MAX = 2;
+
+    private final AnalysisReport report;
+    private final JsonNode document;
+    private final ReportValueFormat valueFormat;
+    private final int textColumns;
+    private final List<JsonNode> files;
+    private final List<String> rows = new ArrayList<>();
+
+    AnalysisTextReport(OfflineReport result, int columns) {
+        report = result.report();
+        document = result.document();
+        valueFormat = new ReportValueFormat(result.zone());
+        textColumns = Math.max(columns, COLUMNS_MIN) - LABEL_COLUMNS;
+        files = document.path("files")
+                .valueStream()
+                .filter(file -> !file.path("baseline").asBoolean())
+                .toList();
+    }
+
+    String render() {
+        renderInput();
+        rows.add("");
+        if (report.anomalies().isEmpty()) {
+            renderWithoutFindings();
+        } else {
+            renderFirstFinding();
+            renderFurtherFindings();
+        }
+        renderNotes();
+        return String.join("\n", rows);
+    }
+
+    private long countFilesWithTimes() {
+        return files.stream().filter(file -> file.path("has_times").asBoolean()).count();
+    }
+
+    private void renderInput() {
+        AnalysisReport.Summary summary = report.summary();
+        // A file without timestamps has the time of the analysis, which would distort the range.
+        String range = countFilesWithTimes() == files.size() && summary.firstMs() != null && summary.lastMs() != null
+                ? ", " + valueFormat.span(summary.firstMs(), summary.lastMs())
+                : "";
+        addParagraph("Read", count(summary.lines(), "line") + " in " + count(files.size(), "file") + range, 2);
+        long baselineLines = document.path("files")
+                .valueStream()
+                .filter(file -> file.path("baseline").asBoolean())
+                .mapToLong(file -> file.path("lines").asLong())
+                .sum();
+        if (baselineLines > 0) {
+            addRow(
+                    "Baseline",
+                    count(baselineLines, "line") + " in "
+                            + count((long) document.path("files").size() - files.size(), "file"));
+        }
+    }
+
+    private void renderWithoutFindings() {
+        boolean hasBaseline = document.path("files").size() > files.size();
+        if (countFilesWithTimes() == 0 && !hasBaseline) {
+            rows.add("The log has no timestamps, so changes can be found only with --baseline FILE.");
+        } else {
+            rows.add(
+                    report.summary().partial() == null
+                            ? "Nothing unusual."
+                            : "Nothing unusual in the lines that could be read.");
+        }
+        // A log that fails from its first line has no change, but its reader still needs the errors.
+        List<JsonNode> errors = document.at("/result/patterns")
+                .valueStream()
+                .filter(pattern -> List.of("error", "fatal").contains(text(pattern, "level"))
+                        && pattern.has("location")
+                        && ReportItemRenderer.problemCount(pattern) > 0)
+                .sorted(Comparator.comparingLong(ReportItemRenderer::problemCount)
+                        .reversed())
+                .limit(ERRORS_MAX)
+                .toList();
+        if (errors.isEmpty()) {
+            return;
+        }
+        rows.add("");
+        addParagraph(
+                "Errors",
+                count(report.summary().errors()) + " in all."
+                        + (hasBaseline ? "" : " --baseline FILE shows whether a healthy run has them too."),
+                2);
+        for (JsonNode pattern : errors) {
+            addRow(
+                    "",
+                    ReportValueFormat.location(pattern) + ", "
+                            + count(ReportItemRenderer.problemCount(pattern), "time"));
+            addParagraph("", text(pattern.path("location"), "message"), 1);
+        }
+    }
+
+    private void renderFirstFinding() {
+        AnomalyFinding finding = report.anomalies().getFirst();
+        JsonNode json = document.at("/result/anomalies/0");
+        JsonNode change = json.path("change");
+        long beganMillis = change.path("began_ms").asLong(finding.fromMs());
+        if (isLoggedTime(beganMillis)) {
+            addRow(
+                    "Began",
+                    valueFormat.time(beganMillis) + " " + valueFormat.zone()
+                            + (change.path("ongoing").asBoolean() ? ", and lasts to the end of the log" : ""));
+        }
+        addParagraph(finding.change() == null ? "Unusual" : "Likely cause", headline(finding), 2);
+        addParagraph("", finding.explanation(), PARAGRAPH_ROWS_MAX);
+        String message = text(json.path("location"), "message");
+        addRow("Evidence", ReportValueFormat.location(json));
+        addParagraph("", message, 3);
+        if (!message.contains(text(change, "exception"))) {
+            addParagraph("Exception", text(change, "exception"), 2);
+        }
+        addParagraph("Thrown at", text(change, "origin"), 2);
+        addParagraph("Just before", change.at("/preceded_by/0").asText(), 1);
+    }
+
+    /** Records without a timestamp have the time at which the analysis started. */
+    private boolean isLoggedTime(long millis) {
+        return millis != document.path("created_ms").asLong();
+    }
+
+    private void renderFurtherFindings() {
+        int shown = 1;
+        for (; shown < report.anomalies().size() && rows.size() < FINDING_ROWS; shown++) {
+            AnomalyFinding finding = report.anomalies().get(shown);
+            JsonNode json = document.at("/result/anomalies").path(shown);
+            rows.add("");
+            addParagraph(
+                    "Also",
+                    headline(finding)
+                            + (isLoggedTime(finding.fromMs()) ? ", " + valueFormat.time(finding.fromMs()) : ""),
+                    1);
+            addRow("", ReportValueFormat.location(json));
+            addParagraph("", json.at("/location/message").asText(finding.explanation()), 1);
+        }
+        long hidden = report.summary().anomalies() - shown;
+        if (hidden > 0) {
+            addRow("More", count(hidden, "finding") + "; see --html FILE or -o json");
+        }
+    }
+
+    private static String headline(AnomalyFinding finding) {
+        AnomalyFinding.Change change = finding.change();
+        return change == null
+                ? finding.title()
+                : change.service() + ": " + finding.title().toLowerCase(Locale.ROOT);
+    }
+
+    private void renderNotes() {
+        String partial = text(document.at("/result/summary"), "partial");
+        List<String> notes = report.summary().limitsReached();
+        if (!partial.isEmpty() || !notes.isEmpty()) {
+            rows.add("");
+        }
+        addParagraph("Incomplete", partial, PARAGRAPH_ROWS_MAX);
+        notes.stream().limit(NOTES_MAX).forEach(note -> addParagraph("Note", note, PARAGRAPH_ROWS_MAX));
+        if (notes.size() > NOTES_MAX) {
+            addRow("More", count((long) notes.size() - NOTES_MAX, "note") + "; see --html FILE or -o json");
+        }
+    }
+
+    /** Wraps the text at spaces, and abridges its last row. */
+    private void addParagraph(String label, String text, int rowsMax) {
+        String rest = text.strip();
+        for (int row = 1; row <= rowsMax && !rest.isEmpty(); row++) {
+            String part = rest;
+            if (rest.length() > textColumns) {
+                int space = rest.lastIndexOf(' ', textColumns);
+                part = row == rowsMax
+                        ? TextTruncation.abridge(rest, textColumns - 1)
+                        : TextTruncation.truncate(rest, space > textColumns / 2 ? space : textColumns);
+            }
+            addRow(row == 1 ? label : "", part);
+            rest = rest.substring(part.length()).strip();
+        }
+    }
+
+    /** Adds the text in full, unless it is empty. Control characters, which a terminal would interpret, become spaces. */
+    private void addRow(String label, String text) {
+        if (!text.isEmpty()) {
+            rows.add(label + " ".repeat(LABEL_COLUMNS - label.length()) + TextTruncation.line(text, Integer.MAX_VALUE));
+        }
+    }
+}
