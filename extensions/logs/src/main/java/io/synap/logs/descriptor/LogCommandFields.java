@@ -47,7 +47,8 @@ public final class LogCommandFields {
     static final Field PROBLEMS = map(
             "problems",
             JsonType.INTEGER,
-            "Line counts by ingestion problem: cut (truncated), rejected, dropped, unparsed, wrong_time or failed.");
+            "Line counts by ingestion problem: cut (truncated), rejected, dropped, unparsed, wrong_time, failed,"
+                    + " ambiguous_date or out_of_order.");
     public static final Field ERROR_TEXT = string("error", "The reason, as a sentence.");
     static final Field TEMPLATE = string("template", "The message, with <*> for each variable.");
     public static final Field ENTRY_COUNT = integer("count", "The number of entries.");

@@ -10,8 +10,8 @@ final class ContainerLineUnwrapper {
 
     private static final int NAME_CHARS_MAX = 128;
 
-    /** The option --timestamps always writes nine decimal places. */
-    private static final int TIMESTAMP_CHARS = "2026-03-01T10:00:00.123456789Z".length();
+    /** The option --timestamps always writes nine decimal places, and then Z or the node's offset. */
+    private static final int TIMESTAMP_CHARS = "2026-03-01T10:00:00.123456789".length();
 
     private final TimestampParser timestampParser;
     /** Whether an earlier line has shown that the stream has container name prefixes. */
@@ -118,10 +118,12 @@ final class ContainerLineUnwrapper {
      */
     private void unwrapTimestamp(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
-        if (CharScanner.at(line, TIMESTAMP_CHARS - 1) != 'Z' || CharScanner.at(line, TIMESTAMP_CHARS) > ' ') {
+        char zone = CharScanner.at(line, TIMESTAMP_CHARS);
+        int end = TIMESTAMP_CHARS + (zone == 'Z' ? 1 : "+00:00".length());
+        if ("Z+-".indexOf(zone) < 0 || CharScanner.wordEnd(line, 0) != end) {
             return;
         }
-        int start = TIMESTAMP_CHARS + 1;
+        int start = end + 1;
         hasTimestampPrefixes = hasTimestampPrefixes
                 || entryBuilder.isWrapped
                 || line.startsWith("\t", start)
@@ -130,7 +132,7 @@ final class ContainerLineUnwrapper {
                 || (start < line.length()
                         && LogPrefixLearner.hasTimeOfDayNearStart(
                                 line.substring(start, Math.min(line.length(), start + TIME_SEARCH_CHARS_MAX))));
-        if (hasTimestampPrefixes && timestampParser.scan(line.substring(0, TIMESTAMP_CHARS), 0) == TIMESTAMP_CHARS) {
+        if (hasTimestampPrefixes && timestampParser.scan(line.substring(0, end), 0) == end) {
             entryBuilder.time(timestampParser.resolveEpochNanos(), /* isExact= */ true);
             stripPrefix("docker", start, entryBuilder);
         }

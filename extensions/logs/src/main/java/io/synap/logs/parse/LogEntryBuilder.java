@@ -24,6 +24,21 @@ final class LogEntryBuilder {
 
     String format = ParsedLogEntry.UNPARSED;
     long timeNanos;
+    /** The time that the container runtime or the outer JSON has supplied; 0 if there is none. */
+    long wrapperTimeNanos;
+    /** A time that may be message text. It counts only if the neighbouring entries confirm it. */
+    long doubtfulTimeNanos;
+
+    boolean hasExactTime;
+    /** Whether the order of day, month and year is a guess. */
+    boolean hasAmbiguousDate;
+    /** Whether the time as written contradicts the neighbouring entries. */
+    boolean isOutOfOrder;
+    /** Whether the line has a header, but is a frame of an interrupted stack trace. */
+    boolean resumesTrace;
+    /** The result of {@link StreamStructure#shapeOf}; 0 for JSON. */
+    int shape;
+
     LogEntryLevel level = LogEntryLevel.UNKNOWN;
     String logger = "";
     String thread = "";
@@ -61,8 +76,7 @@ final class LogEntryBuilder {
     @Nullable
     LogFormatValues multilineValues;
 
-    @Nullable
-    SyslogMessage syslog;
+    boolean isSyslog;
     /**
      * If this line supplements the previous entry, as PostgreSQL's DETAIL line does, the name of the field that it
      * fills; otherwise empty.
@@ -107,7 +121,17 @@ final class LogEntryBuilder {
      * earlier one.
      */
     void time(long nanos, boolean isExact) {
-        timeNanos = nanos != 0 && (timeNanos == 0 || isExact) ? nanos : timeNanos;
+        if (nanos != 0 && (timeNanos == 0 || isExact)) {
+            timeNanos = nanos;
+            hasExactTime = isExact;
+        }
+    }
+
+    /** Treats the whole of a line in an unknown format as message text. */
+    void discardHeader() {
+        hasNoHeader = true;
+        message = unknownLine;
+        timeNanos = wrapperTimeNanos;
     }
 
     /** Sets the level and clears {@link #isLevelFromOutputStream}. UNKNOWN is ignored. */

@@ -148,6 +148,8 @@ final class LogFormatDetector {
     /** Parses the first line of an entry. A header whose layout is still being learned is left for {@link #finish}. */
     void parseFirstLine(LogEntryBuilder entryBuilder) {
         boolean isUnparsedLine = entryBuilder.isUnparsedLine();
+        entryBuilder.shape = isUnparsedLine ? StreamStructure.shapeOf(entryBuilder.message) : 0;
+        entryBuilder.wrapperTimeNanos = entryBuilder.timeNanos;
         // The key stays -1 if the line needs no learned header.
         int lineStartKey = -1;
         boolean isUnknownFormat = !readKnownFormat(entryBuilder) && isUnparsedLine;
@@ -252,6 +254,7 @@ final class LogFormatDetector {
             hasHeader |= timeEnd > 0 && (entryBuilder.isBare || timestampParser.scan(line, 0) > 0);
             // If a level starts the line, a later timestamp may just be message text.
             boolean isTimeInMessage = !hasHeader || (timeEnd == 0 && !entryBuilder.hasNoHeader);
+            entryBuilder.doubtfulTimeNanos = isTimeInMessage ? entryBuilder.timeNanos : 0;
             entryBuilder.timeNanos = isTimeInMessage ? 0 : entryBuilder.timeNanos;
             if (timeEnd == 0 && line.contains("time")) {
                 entryBuilder.time(LogHeaderSearch.parseTimeKeyNanos(line, timestampParser), /* isExact= */ true);
@@ -373,7 +376,7 @@ final class LogFormatDetector {
             return false;
         }
         lastSyslogHost = syslog.host();
-        entryBuilder.syslog = syslog;
+        entryBuilder.isSyslog = true;
         boolean isTagLevel = LogEntryLevel.ofWord(syslog.app(), 0, syslog.app().length()) != LogEntryLevel.UNKNOWN;
         entryBuilder.isOneLine = !isTagLevel;
         entryBuilder.setFormatIfAbsent("syslog");

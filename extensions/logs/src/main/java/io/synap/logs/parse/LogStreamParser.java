@@ -16,10 +16,13 @@ public final class LogStreamParser {
     /** The format of the rest of an entry that was parsed in an earlier call, or that another entry has interrupted. */
     public static final String CONTINUATION = "continuation";
 
-    private static final int FIXED_HEAP_BYTES = 1_300;
+    private static final int FIXED_HEAP_BYTES = 2_000;
     private static final int CONTAINERS_MAX = 64;
 
-    /** The line limit for a multiline message whose lines are not indented. */
+    /** The number of first lines that are searched for a date whose order must be inferred. */
+    private static final int DATE_PROBE_LINES = 16;
+
+    /** The limit for a message's unindented lines, unless a regular entry follows them. */
     private static final int MESSAGE_LINES_MAX = 100;
 
     /**
@@ -45,6 +48,10 @@ public final class LogStreamParser {
     /** The output that the last line came from. */
     private ProgramOutput output;
 
+    private boolean isFirstBatch;
+    private int ambiguousDates;
+    private int outOfOrderEntries;
+
     /** @param saved the result of {@link #save}; empty for a program that is not known yet */
     public LogStreamParser(String saved) {
         this(saved, LogFormats.NONE);
@@ -61,24 +68,28 @@ public final class LogStreamParser {
         char savedDateOrder = CharScanner.at(saved, 1);
         output = CharScanner.isUpper(savedDateOrder) ? stderr : stdout;
         output.multilineDetector.restore(CharScanner.at(saved, 0));
-        timestampParser.setDayFirst(savedDateOrder == 'd' || savedDateOrder == 'D');
+        timestampParser.dateOrder.restore(Character.toLowerCase(savedDateOrder));
+        isFirstBatch = saved.isEmpty();
     }
 
-    /** Strips the container runtime or syslog wrapper from each line of an entry's body. Thread-safe. */
+    /** Strips the container or syslog wrapper, or a repeated header, from the lines of an entry's body. Thread-safe. */
     public static String unwrap(String body) {
         LogFormatDetector formatDetector =
                 new LogFormatDetector(new TimestampParser(), new LogPrefixLearner(""), LogFormats.NONE);
         StringBuilder plain = new StringBuilder(body.length());
+        PrefixedTraceDetector traces = new PrefixedTraceDetector();
         String separator = "";
         for (String line : body.split("\n", -1)) {
             LogEntryBuilder opened = formatDetector.unwrapIntoBuilder(line);
             SyslogMessage syslog = opened.isWrapped ? null : SyslogMessage.parse(line);
-            // rsyslog escapes a tab as #011.
-            plain.append(separator)
-                    .append(
-                            opened.isWrapped
-                                    ? opened.message
-                                    : syslog == null ? line : syslog.message().replace("#011", "\t"));
+            String text = opened.isWrapped ? opened.message : CharScanner.withoutColours(line);
+            if (traces.advance(text) != PrefixedTraceDetector.Match.NONE) {
+                text = traces.text();
+            } else if (syslog != null) {
+                // rsyslog escapes a tab as #011.
+                text = syslog.message().replace("#011", "\t");
+            }
+            plain.append(separator).append(text);
             separator = opened.isPartial ? "" : "\n";
         }
         return plain.toString();
@@ -92,6 +103,9 @@ public final class LogStreamParser {
      */
     public List<ParsedLogEntry> parse(List<RawLogLine> lines, ZoneId zone, long nowMillis) {
         timestampParser.setZoneAndNow(zone, nowMillis);
+        if (isFirstBatch) {
+            inferDateOrder(lines);
+        }
         List<EntryStart> entryStarts = new ArrayList<>(lines.size());
         // The index of the last entry that names an exception and still awaits its stack frames.
         int exceptionIndex = -1;
@@ -108,6 +122,7 @@ public final class LogStreamParser {
                 reassembleSplitLine(entryBuilder, lines.subList(i + 1, lines.size()));
             }
             boolean continues = output.read(entryBuilder, line);
+            entryBuilder.hasAmbiguousDate = timestampParser.takeGuessedDate();
             if (!continues || !followsSameOutput) {
                 entryStarts.add(new EntryStart(entryBuilder, i, line.whole(), output, continues));
             }
@@ -133,7 +148,28 @@ public final class LogStreamParser {
                 exceptionIndex = entryStarts.size() - 1;
             }
         }
+        inferStructure(entryStarts, lines, nowMillis);
         return buildEntries(entryStarts, lines);
+    }
+
+    /** The number of entries in the last batch whose order of day, month and year is a guess. */
+    public int ambiguousDates() {
+        return ambiguousDates;
+    }
+
+    /** The number of entries in the last batch whose written time contradicts their neighbours. */
+    public int outOfOrderEntries() {
+        return outOfOrderEntries;
+    }
+
+    /** Reads ahead until a date proves the order, so that the earlier dates have that order too. */
+    private void inferDateOrder(List<RawLogLine> lines) {
+        isFirstBatch = lines.isEmpty();
+        LogEntryBuilder probe = new LogEntryBuilder("");
+        for (int i = 0; i < lines.size() && (i < DATE_PROBE_LINES || timestampParser.dateOrder.isUndecided()); i++) {
+            LogHeaderSearch.findAndSetTime(lines.get(i).text(), probe, timestampParser);
+        }
+        timestampParser.rewind();
     }
 
     private ProgramOutput getOrCreateOutputState(LogEntryBuilder entryBuilder) {
@@ -151,25 +187,40 @@ public final class LogStreamParser {
         return containerOutput;
     }
 
-    private List<ParsedLogEntry> buildEntries(List<EntryStart> entryStarts, List<RawLogLine> lines) {
-        // The first pass finishes parsing and learns from the whole batch. The second pass applies the learned level
-        // position and joins multiline messages.
+    /** Finishes parsing and learns from the whole batch, and then checks each entry against what was learned. */
+    private void inferStructure(List<EntryStart> entryStarts, List<RawLogLine> lines, long nowMillis) {
         for (EntryStart each : entryStarts) {
             if (!each.isContinuation) {
-                each.output.formats.finish(each.entryBuilder);
-                each.output.count(each.entryBuilder);
+                each.output.finish(each.entryBuilder);
+                each.entryBuilder.hasAmbiguousDate |= timestampParser.takeGuessedDate();
                 if (hasHeaderWithoutLevel(each)) {
                     each.output.levels.learn(firstLineOf(each, lines));
                 }
             }
         }
+        for (EntryStart each : entryStarts) {
+            if (hasHeaderWithoutLevel(each)) {
+                each.entryBuilder.level = each.output.levels.levelAtLearnedPosition(firstLineOf(each, lines));
+            }
+            // Whole entries of one stream can come from many senders, each with its own clock.
+            if (!each.isContinuation && !each.isWhole) {
+                each.output.structure.check(each.entryBuilder);
+            }
+        }
+        stdout.endBatch(nowMillis);
+        stderr.endBatch(nowMillis);
+        containers.values().forEach(each -> each.endBatch(nowMillis));
+    }
+
+    private List<ParsedLogEntry> buildEntries(List<EntryStart> entryStarts, List<RawLogLine> lines) {
+        ambiguousDates = 0;
+        outOfOrderEntries = 0;
         List<ParsedLogEntry> parsed = new ArrayList<>(entryStarts.size());
         for (int i = 0; i < entryStarts.size(); ) {
             EntryStart head = entryStarts.get(i);
             LogEntryBuilder entryBuilder = head.entryBuilder;
-            if (hasHeaderWithoutLevel(head)) {
-                entryBuilder.level = head.output.levels.levelAtLearnedPosition(firstLineOf(head, lines));
-            }
+            ambiguousDates += entryBuilder.hasAmbiguousDate && isDateFromText(entryBuilder) ? 1 : 0;
+            outOfOrderEntries += entryBuilder.isOutOfOrder ? 1 : 0;
             int next = endOfMultilineMessage(entryStarts, i);
             if (entryBuilder.message.isEmpty()) {
                 boolean isJoined = entryBuilder.secondLine.isEmpty() && next > i + 1;
@@ -179,9 +230,11 @@ public final class LogStreamParser {
             parsed.add(buildEntry(head, lines, next < entryStarts.size() ? entryStarts.get(next).line : lines.size()));
             i = next;
         }
-        formatDetector.releaseLastLine();
-        containers.values().forEach(each -> each.formats.releaseLastLine());
         return parsed;
+    }
+
+    private static boolean isDateFromText(LogEntryBuilder entry) {
+        return entry.timeNanos != 0 && (entry.shape == 0 || entry.timeNanos != entry.wrapperTimeNanos);
     }
 
     private static boolean hasHeaderWithoutLevel(EntryStart entry) {
@@ -206,7 +259,7 @@ public final class LogStreamParser {
         if (head.isWhole
                 || head.entryBuilder.hasNoHeader
                 || head.entryBuilder.isOneLine
-                || !head.output.writesHeaders(first)) {
+                || !head.output.structure.writesHeaders(first)) {
             return next;
         }
         for (; next < entryStarts.size(); next++) {
@@ -220,7 +273,11 @@ public final class LogStreamParser {
                 break;
             }
         }
-        return next - index > MESSAGE_LINES_MAX ? index + 1 : next;
+        return next - index <= MESSAGE_LINES_MAX
+                        || (next < entryStarts.size()
+                                && head.output.structure.isRegular(entryStarts.get(next).entryBuilder))
+                ? next
+                : index + 1;
     }
 
     /**
@@ -277,6 +334,8 @@ public final class LogStreamParser {
             long lineTimeNanos = entryBuilder.timeNanos;
             copyHeaderFields(start.output.last, entryBuilder);
             entryBuilder.time(lineTimeNanos, /* isExact= */ true);
+        } else if (entryBuilder.resumesTrace) {
+            entryBuilder.format = CONTINUATION;
         } else {
             TraceIdExtractor.find(first.text(), entryBuilder);
         }
@@ -289,7 +348,7 @@ public final class LogStreamParser {
                     .forEach(line -> joined.append('\n').append(line.text()));
             body = joined.toString();
         }
-        return entryBuilder.toEntry(first, body, end - start.line, start.isContinuation);
+        return entryBuilder.toEntry(first, body, end - start.line, start.isContinuation || entryBuilder.resumesTrace);
     }
 
     private static void copyHeaderFields(LogEntryBuilder from, LogEntryBuilder to) {
@@ -306,10 +365,9 @@ public final class LogStreamParser {
      * then the header layouts.
      */
     public String save() {
-        // The letter is d for day-first dates and m for month-first. Upper case means that the last line came from
-        // stderr.
-        String dateOrderLetters = output == stderr ? "DM" : "dm";
-        return "" + output.multilineDetector.save() + dateOrderLetters.charAt(timestampParser.isDayFirst() ? 0 : 1)
+        // Upper case means that the last line came from stderr.
+        char dateOrder = timestampParser.dateOrder.save();
+        return "" + output.multilineDetector.save() + (output == stderr ? Character.toUpperCase(dateOrder) : dateOrder)
                 + prefixLearner.save();
     }
 

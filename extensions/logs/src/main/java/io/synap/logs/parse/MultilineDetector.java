@@ -95,6 +95,12 @@ public final class MultilineDetector {
         mustContinue = (bits & 1) != 0;
     }
 
+    /** Opens an entry whose first line was read elsewhere. */
+    void startEntry() {
+        hasOpenEntry = true;
+        onLineJoined();
+    }
+
     /** Forces the next line to start an entry. */
     void endEntry() {
         hasOpenEntry = false;

@@ -1,6 +1,7 @@
 package io.synap.logs.parse;
 
 import io.synap.logs.parse.LogHeaderSearch.LevelPositionLearner;
+import io.synap.logs.parse.PrefixedTraceDetector.Match;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,21 +12,14 @@ final class ProgramOutput {
     /** The line limit for an entry in a multiline format. */
     private static final int OPEN_LINES_MAX = 1_000;
 
-    private static final int RECENT_ENTRIES_MAX = 1_024;
-    private static final int ENTRIES_WITH_HEADER_MIN = 5;
-    /** Above this ratio of headerless lines to lines with a header, headerless lines are entries of their own. */
-    private static final int HEADERLESS_RATIO_MAX = 8;
-
+    final StreamStructure structure = new StreamStructure();
+    final PrefixedTraceDetector prefixedTraces = new PrefixedTraceDetector();
     final MultilineDetector multilineDetector = new MultilineDetector();
     final LevelPositionLearner levels = new LevelPositionLearner();
     final LogFormatDetector formats;
     /** The fields that a continuation inherits. */
     final LogEntryBuilder last = new LogEntryBuilder("");
 
-    /** Detects continuations inside syslog messages, where each line of a stack trace has its own header. */
-    private final MultilineDetector syslogMultilineDetector = new MultilineDetector();
-
-    private String lastSyslogProcessId = "";
     /** The current multiline entry, whose format decides whether the next lines continue it. */
     private @Nullable LogFormatValues openEntry;
 
@@ -35,8 +29,6 @@ final class ProgramOutput {
 
     private boolean lastEntryIsOneLine;
     private boolean lastEntryIsInfo;
-    private int entriesWithHeader;
-    private int entriesWithoutHeader;
 
     ProgramOutput(LogFormatDetector formats) {
         this.formats = formats;
@@ -49,8 +41,11 @@ final class ProgramOutput {
         boolean isPartial = entryBuilder.isPartial;
         boolean mayContinue = multilineDetector.hasOpenEntry() && !isCompleteEntry;
         // Pass a placeholder for parsed JSON, whose message could look like a stack trace or be empty.
+        String line = entryBuilder.isUnparsedLine() ? entryBuilder.message : "{}";
+        Match trace =
+                isCompleteEntry || multilineDetector.expectsContinuation() ? Match.NONE : prefixedTraces.advance(line);
         boolean continues =
-                !isCompleteEntry && continuesCurrentEntry(entryBuilder.isUnparsedLine() ? entryBuilder.message : "{}");
+                !isCompleteEntry && (continuesCurrentEntry(line) || (mayContinue && trace == Match.CONTINUES));
         if (!continues) {
             formats.parseFirstLine(entryBuilder);
             openEntry = entryBuilder.multilineValues;
@@ -62,9 +57,9 @@ final class ProgramOutput {
             } else if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
                 unfinishedLine = entryBuilder.unknownLine;
             }
-            // Two kinds of continuation show only after parsing: stack frames in syslog messages, and lines such as
-            // PostgreSQL's DETAIL.
-            continues = (continuesInSyslog(entryBuilder) || !entryBuilder.detail.isEmpty()) && mayContinue;
+            entryBuilder.resumesTrace = trace == Match.RESUMES;
+            // A line such as PostgreSQL's DETAIL shows only after parsing that it is a continuation.
+            continues = !entryBuilder.detail.isEmpty() && mayContinue;
         }
         if (isCompleteEntry) {
             readContinuationLines(raw.text());
@@ -76,7 +71,7 @@ final class ProgramOutput {
     }
 
     private void rememberLastEntry(LogEntryBuilder entryBuilder) {
-        lastEntryIsOneLine = entryBuilder.isOneLine && entryBuilder.syslog == null;
+        lastEntryIsOneLine = entryBuilder.isOneLine && !entryBuilder.isSyslog;
         lastEntryIsInfo = entryBuilder.level == LogEntryLevel.INFO;
         unfinishedLine = "";
     }
@@ -147,42 +142,16 @@ final class ProgramOutput {
         return false;
     }
 
-    /** Whether a syslog message continues a stack trace from the same process. */
-    private boolean continuesInSyslog(LogEntryBuilder entryBuilder) {
-        SyslogMessage syslog = entryBuilder.syslog;
-        if (syslog == null || syslog.processId().isEmpty()) {
-            lastSyslogProcessId = "";
-            return false;
-        }
-        // rsyslog escapes a tab as its octal code, #011.
-        String message =
-                syslog.message().startsWith("#011") ? "\t" + syslog.message().substring(4) : syslog.message();
-        boolean isFrame = message.startsWith("at ", CharScanner.blanksEnd(message, 0));
-        if (!lastSyslogProcessId.equals(syslog.processId()) || (syslogMultilineDetector.isAtFirstLine() && !isFrame)) {
-            syslogMultilineDetector.endEntry();
-        }
-        lastSyslogProcessId = syslog.processId();
-        return syslogMultilineDetector.advanceAndCheckContinuation(message);
-    }
-
-    /** Counts an entry that is completely parsed. */
-    void count(LogEntryBuilder entryBuilder) {
+    /** Completes an entry, after header layouts have been learned from the whole batch. */
+    void finish(LogEntryBuilder entryBuilder) {
+        formats.finish(entryBuilder);
         rememberLastEntry(entryBuilder);
-        entriesWithoutHeader += entryBuilder.hasNoHeader ? 1 : 0;
-        entriesWithHeader += entryBuilder.hasNoHeader || entryBuilder.isOneLine ? 0 : 1;
-        if (entriesWithHeader + entriesWithoutHeader >= RECENT_ENTRIES_MAX) {
-            entriesWithHeader /= 2;
-            entriesWithoutHeader /= 2;
-        }
+        structure.learn(entryBuilder);
     }
 
-    /** Whether the program starts its entries with a header, so that a line without one continues a message. */
-    boolean writesHeaders(LogEntryBuilder head) {
-        // A leading level without a timestamp is weak evidence, because programs without headers also print such lines.
-        // It gets a stricter ratio.
-        int ratio = head.timeNanos == 0 ? 1 : HEADERLESS_RATIO_MAX;
-        // Tolerate three times as many headerless lines after an error.
-        ratio *= head.level.compareTo(LogEntryLevel.ERROR) >= 0 ? 3 : 1;
-        return entriesWithHeader >= ENTRIES_WITH_HEADER_MIN && entriesWithoutHeader <= ratio * entriesWithHeader;
+    void endBatch(long nowMillis) {
+        structure.endBatch(nowMillis * 1_000_000);
+        prefixedTraces.releaseLastLine();
+        formats.releaseLastLine();
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.logs.parse;
 
+import io.synap.logs.parse.DateOrderLearner.WrittenDate;
 import java.time.LocalDate;
 import java.time.Month;
 import java.time.Year;
@@ -51,6 +52,7 @@ public final class TimestampParser {
     private static final int WEEKDAY_GROUP_INDEX = 12;
 
     private static final int DAY_SECONDS = 86_400;
+    private static final int HOUR_SECONDS = 3_600;
     private static final int QUARTER_HOUR_SECONDS = 900;
 
     /** The maximum forward skew of a timestamp without a year, which allows for a wrong zone or clock. */
@@ -72,8 +74,13 @@ public final class TimestampParser {
     private int secondOfDay;
     private int nanoOfSecond;
     private int offsetSeconds;
-    /** Whether the last unambiguous date, such as 13/01/2026, was day-first. This resolves dates such as 01/02/2026. */
-    private boolean dayFirst;
+    /** Whether {@link #dateOrder} has read the date. */
+    private boolean hasLearnedOrder;
+
+    final DateOrderLearner dateOrder = new DateOrderLearner();
+    private boolean hasGuessedDate;
+    /** The last resolved time that was written without a date; 0 if there is no recent one. */
+    private long lastDatelessSeconds;
 
     private ZoneId zone = ZoneOffset.UTC;
     private long nowSeconds;
@@ -104,6 +111,7 @@ public final class TimestampParser {
     void setZoneAndNow(ZoneId newZone, long nowMillis) {
         cachedQuarterHour = newZone.equals(zone) ? cachedQuarterHour : NONE;
         zone = newZone;
+        lastDatelessSeconds = nowMillis / 1000 - nowSeconds > HOUR_SECONDS ? 0 : lastDatelessSeconds;
         nowSeconds = nowMillis / 1000;
     }
 
@@ -131,11 +139,9 @@ public final class TimestampParser {
             return resolveEpochNanos();
         }
         reset(value, 0);
-        boolean wasDayFirst = dayFirst;
         if (readDate() && position == value.length() && year != NONE && isValidDate()) {
             return resolveEpochNanos();
         }
-        dayFirst = wasDayFirst;
         return 0;
     }
 
@@ -143,12 +149,7 @@ public final class TimestampParser {
     @SuppressWarnings({"ReferenceEquality", "StringEquality"}) // Comparing the characters costs as much as the scan.
     int scan(String line, int from) {
         if (line != text || from != scannedFrom) {
-            boolean wasDayFirst = dayFirst;
             scannedEnd = scanUncached(line, from);
-            if (scannedEnd < 0 || shape == Shape.NO_DATE) {
-                // Text that only resembles a date, such as an IP address, must not change the day and month order.
-                dayFirst = wasDayFirst;
-            }
             scannedFrom = from;
         }
         return scannedEnd;
@@ -200,12 +201,18 @@ public final class TimestampParser {
         return CharScanner.isAlphanumeric(peek()) || (hasDate && !isValidDate()) ? -1 : position;
     }
 
-    boolean isDayFirst() {
-        return dayFirst;
+    /** Whether the order of a date was guessed since the last call. */
+    boolean takeGuessedDate() {
+        boolean result = hasGuessedDate;
+        hasGuessedDate = false;
+        return result;
     }
 
-    void setDayFirst(boolean isDayFirst) {
-        dayFirst = isDayFirst;
+    /** Prepares for reading the same lines again. */
+    void rewind() {
+        releaseLastLine();
+        hasGuessedDate = false;
+        lastDatelessSeconds = 0;
     }
 
     Shape shape() {
@@ -224,13 +231,10 @@ public final class TimestampParser {
     long resolveEpochNanos() {
         long seconds;
         if (shape == Shape.NO_DATE) {
-            // Try tomorrow, today and yesterday, and take the first that is at most 12 hours ahead.
-            long today = Math.floorDiv(nowSeconds, DAY_SECONDS);
-            seconds = toEpochSeconds(today + 1);
-            for (long each = today; seconds > nowSeconds + DAY_SECONDS / 2 && each >= today - 1; each--) {
-                seconds = toEpochSeconds(each);
-            }
+            seconds = resolveTimeOfDay();
+            lastDatelessSeconds = seconds;
         } else if (year != NONE) {
+            hasGuessedDate |= hasLearnedOrder && dateOrder.confirm();
             seconds = toEpochSeconds(LocalDate.of(year, month, day).toEpochDay());
         } else {
             // Go back year by year until the date exists and is not too far ahead.
@@ -246,6 +250,23 @@ public final class TimestampParser {
         return seconds < 0 || seconds >= EpochTime.SECONDS_END
                 ? 0
                 : seconds * EpochTime.NANOS_PER_SECOND + nanoOfSecond;
+    }
+
+    private long resolveTimeOfDay() {
+        // Stay close to the previous time, unless this is the current time of day, as in a live log.
+        long continued = toEpochSecondsNear(lastDatelessSeconds == 0 ? nowSeconds : lastDatelessSeconds);
+        boolean isLive = Math.floorMod(nowSeconds - continued + 60, (long) DAY_SECONDS) <= 120;
+        return !isLive && Math.abs(continued - lastDatelessSeconds) <= HOUR_SECONDS
+                ? continued
+                : toEpochSecondsNear(nowSeconds);
+    }
+
+    /** Returns the latest occurrence of the time of day that is at most 12 hours after the reference. */
+    private long toEpochSecondsNear(long referenceSeconds) {
+        long epochDay = Math.floorDiv(referenceSeconds, DAY_SECONDS);
+        long seconds = toEpochSeconds(epochDay);
+        long days = Math.floorDiv(referenceSeconds + DAY_SECONDS / 2 - seconds, DAY_SECONDS);
+        return days == 0 ? seconds : toEpochSeconds(epochDay + days);
     }
 
     private long toEpochSeconds(long epochDay) {
@@ -267,6 +288,7 @@ public final class TimestampParser {
         shape = Shape.NO_DATE;
         year = NONE;
         offsetSeconds = NONE;
+        hasLearnedOrder = false;
         secondOfDay = 0;
         nanoOfSecond = 0;
     }
@@ -364,52 +386,25 @@ public final class TimestampParser {
             return (thirdDigitCount == 2 || thirdDigitCount == 4)
                     && setDate(thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, secondNumber, firstNumber);
         }
-        // This is yy/MM/dd. All remaining forms end with the year.
-        if (thirdDigitCount == 2
-                && firstDigitCount == 2
-                && secondNumber <= 12
-                && separator != '.'
-                && !isShortYearLast(firstNumber)) {
-            shape = Shape.SHORT_YEAR;
-            return setDate(fullYear(firstNumber), secondNumber, lastNumber);
-        }
-        shape = thirdDigitCount == 2 ? Shape.SHORT_YEAR : Shape.YEAR_LAST;
-        return (thirdDigitCount == 2 || thirdDigitCount == 4)
-                && inferDayOrderAndSetDate(
-                        firstNumber, secondNumber, thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, separator);
+        // An IP address has a further dot.
+        return (thirdDigitCount == 4 || (thirdDigitCount == 2 && (separator != '.' || peek() != '.')))
+                && setDateInLearnedOrder(new WrittenDate(
+                        firstNumber,
+                        secondNumber,
+                        lastNumber,
+                        thirdDigitCount == 2,
+                        thirdDigitCount == 2 && firstDigitCount == 2 && separator != '.',
+                        separator == '.'));
     }
 
-    /**
-     * Whether an ambiguous date such as 03/01/26 ends with its year. It does if the first number would be a future
-     * year, or if only the last number is the current year.
-     */
-    private boolean isShortYearLast(int first) {
-        int currentYear = LocalDate.ofEpochDay(nowSeconds / DAY_SECONDS).getYear() % 100;
-        return first != currentYear && (lastNumber == currentYear || first > currentYear);
+    private boolean setDateInLearnedOrder(WrittenDate written) {
+        shape = written.hasShortYear() ? Shape.SHORT_YEAR : Shape.YEAR_LAST;
+        hasLearnedOrder = true;
+        LocalDate date = dateOrder.read(written, nowSeconds / DAY_SECONDS);
+        return date != null && setDate(date.getYear(), date.getMonthValue(), date.getDayOfMonth());
     }
 
-    /**
-     * Stores a date such as 01/02/2026, and updates {@link #dayFirst}. A number above 12 decides the order. Failing
-     * that, closeness to today does; otherwise dots mean day-first, and other separators keep the previous order.
-     */
-    private boolean inferDayOrderAndSetDate(int firstNumber, int secondNumber, int fullYear, char separator) {
-        if (firstNumber > 12 || secondNumber > 12) {
-            dayFirst = firstNumber > 12;
-        } else if (firstNumber > 0 && secondNumber > 0 && firstNumber != secondNumber) {
-            // For a live log, prefer the day and month order that yields today's date.
-            long today = nowSeconds / DAY_SECONDS;
-            dayFirst =
-                    Math.abs(LocalDate.of(fullYear, secondNumber, firstNumber).toEpochDay() - today) <= 1
-                            || (Math.abs(LocalDate.of(fullYear, firstNumber, secondNumber)
-                                                            .toEpochDay()
-                                                    - today)
-                                            > 1
-                                    && (dayFirst || separator == '.'));
-        }
-        return dayFirst ? setDate(fullYear, secondNumber, firstNumber) : setDate(fullYear, firstNumber, secondNumber);
-    }
-
-    private static int fullYear(int shortYear) {
+    static int fullYear(int shortYear) {
         return shortYear + (shortYear < 70 ? 2000 : 1900);
     }
 

@@ -15,7 +15,11 @@ public enum IngestProblem {
     /** The timestamp is far from the receive time. The line is stored with that timestamp. */
     WRONG_TIME,
     /** Parsing or mining failed. The line is stored intact, without a pattern. */
-    FAILED;
+    FAILED,
+    /** The order of day, month and year is a guess. */
+    AMBIGUOUS_DATE,
+    /** The written time contradicts the neighbouring entries. */
+    OUT_OF_ORDER;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 

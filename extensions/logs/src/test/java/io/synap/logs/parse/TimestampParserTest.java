@@ -110,7 +110,7 @@ class TimestampParserTest {
                 .allSatisfy(text -> {
                     TimestampParser parser = new TimestampParser();
                     assertThat(parser.parse(text)).isZero();
-                    assertThat(parser.isDayFirst()).as(text).isFalse();
+                    assertThat(parser.dateOrder.save()).as(text).isEqualTo('m');
                 });
     }
 }

@@ -82,6 +82,16 @@ public final class UploadedFileWarnings {
                     + " entries, which have the time of an earlier entry or of their ingestion. If the file has times, "
                     + formatHint + ".");
         }
+        long ambiguous = progress.problems().getOrDefault(IngestProblem.AMBIGUOUS_DATE.text(), 0L);
+        if (ambiguous > 0) {
+            warnings.add("Entries whose order of day, month and year is a guess: " + ambiguous
+                    + ". A format with a time_layout sets the order.");
+        }
+        long outOfOrder = progress.problems().getOrDefault(IngestProblem.OUT_OF_ORDER.text(), 0L);
+        if (outOfOrder > 0) {
+            warnings.add("Entries whose time contradicts their neighbours by more than 15 minutes: " + outOfOrder
+                    + ". The file may be unsorted, or mix clocks or time zones.");
+        }
         long truncated = progress.problems().getOrDefault(IngestProblem.CUT.text(), 0L);
         if (truncated > 0) {
             warnings.add("Lines that are cut, because they exceed 64 KiB or break off: " + truncated + ".");

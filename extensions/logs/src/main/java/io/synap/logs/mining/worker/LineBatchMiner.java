@@ -66,7 +66,7 @@ final class LineBatchMiner {
     private void mine(List<RawLogLine> lines) {
         List<ParsedLogEntry> entries;
         try {
-            entries = source.parse(lines, batch.formats(), batch.zone(), receivedMillis);
+            entries = source.parse(lines, batch.formats(), batch.zone(), receivedMillis, this::count);
         } catch (RuntimeException | StackOverflowError e) {
             if (lines.size() == 1) {
                 ParsedLogEntry unparsed =

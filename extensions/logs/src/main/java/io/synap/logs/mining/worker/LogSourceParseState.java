@@ -4,6 +4,7 @@ import io.synap.logs.parse.EntryTimeInheritance;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
@@ -12,6 +13,7 @@ import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The state of one source or uploaded file: its counts, and a parser per stream. Confined to one thread at a time. */
@@ -54,7 +56,12 @@ final class LogSourceParseState {
     }
 
     /** Parses lines of one stream. */
-    List<ParsedLogEntry> parse(List<RawLogLine> lines, ProjectLogFormats current, ZoneId zone, long nowMillis) {
+    List<ParsedLogEntry> parse(
+            List<RawLogLine> lines,
+            ProjectLogFormats current,
+            ZoneId zone,
+            long nowMillis,
+            ObjLongConsumer<IngestProblem> problems) {
         if (!current.equals(formats)) {
             formats = current;
             parsers.replaceAll((_, value) -> value instanceof LogStreamParser parser ? parser.save() : value);
@@ -67,6 +74,12 @@ final class LogSourceParseState {
             case Object saved -> new LogStreamParser(saved.toString(), formats.compiled());
         };
         List<ParsedLogEntry> entries = parser.parse(lines, zone, nowMillis);
+        if (parser.ambiguousDates() > 0) {
+            problems.accept(IngestProblem.AMBIGUOUS_DATE, parser.ambiguousDates());
+        }
+        if (parser.outOfOrderEntries() > 0) {
+            problems.accept(IngestProblem.OUT_OF_ORDER, parser.outOfOrderEntries());
+        }
         parsers.put(key, parser);
         if (parsers.size() > STREAMS_MAX) {
             parsers.pollFirstEntry();
