@@ -79,6 +79,10 @@ final class LogMessageTokens {
         return wordHash(textHash(0, word, 0, word.length()));
     }
 
+    static int wordCode(String text, int start, int end) {
+        return textHash(0, text, start, end) | Integer.MIN_VALUE;
+    }
+
     private static int textHash(int seed, String text, int start, int end) {
         int hash = seed;
         for (int i = start; i < end; i++) {
@@ -162,11 +166,7 @@ final class LogMessageTokens {
 
     /** Adds a segment of a route. */
     void addRouteSegment(int start, int end, boolean isParameter) {
-        add(
-                isParameter ? VARIABLE : textHash(0, line, start, end) | Integer.MIN_VALUE,
-                start,
-                isParameter ? start : end,
-                end);
+        add(isParameter ? VARIABLE : wordCode(line, start, end), start, isParameter ? start : end, end);
     }
 
     void addVariable(int start, int end) {
@@ -224,6 +224,25 @@ final class LogMessageTokens {
             }
         }
         return false;
+    }
+
+    /** Whether the message has too few words to be a statement without its quoted text. */
+    boolean hasFewTextWords() {
+        int words = 0;
+        for (int i = 0; i < count && words <= EnclosedText.OUTER_WORDS_MAX; i++) {
+            words += EnclosedText.isTextWord(codes, count, i) ? 1 : 0;
+        }
+        return words <= EnclosedText.OUTER_WORDS_MAX;
+    }
+
+    /** Whether masking may have removed all that the message says, so that unrelated messages have these tokens too. */
+    boolean isUnspecific() {
+        for (int i = 1; i < count; i++) {
+            if (codes[i] == VARIABLE && (codes[i - 1] == '"' || codes[i - 1] == '\'')) {
+                return true;
+            }
+        }
+        return wordCount() == 0;
     }
 
     int wordCount() {

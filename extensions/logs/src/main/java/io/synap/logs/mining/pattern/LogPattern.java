@@ -1,5 +1,6 @@
 package io.synap.logs.mining.pattern;
 
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,15 +16,24 @@ public final class LogPattern {
      *
      * @param forms the hashes of the first messages that matched it
      * @param contexts the hints it has contributed to {@link PatternVariableHints}
+     * @param severities its {@link SeverityClasses}; 0 if an older release stored it
      */
     @SuppressWarnings("ArrayRecordComponent") // only serialized, never compared
-    record Stored(long number, int[] tokens, long[] forms, long[] contexts, int version) {}
+    record Stored(long number, int[] tokens, long[] forms, long[] contexts, int version, int severities) {
+        /** Fills in missing severity classes from the levels that the pattern has counted. */
+        Stored withLevels(Set<String> levels) {
+            return severities != 0
+                    ? this
+                    : new Stored(number, tokens, forms, contexts, version, SeverityClasses.ofStoredLevels(levels));
+        }
+    }
 
     /**
      * The version of the current mining rules. Version 0 denotes the legacy rules: a pattern stored under them is
-     * frozen and still receives every message that it matches, so its id stays valid.
+     * frozen and still receives every message that it matches, so its id stays valid. Version 1 takes all text in
+     * brackets and quotes for values. Its patterns also keep their messages, but can still merge.
      */
-    static final int VERSION = 1;
+    static final int VERSION = 2;
 
     /** The most message hashes per pattern. Other messages are matched by their tokens. */
     private static final int MESSAGE_HASHES_MAX = 32;
@@ -31,11 +41,14 @@ public final class LogPattern {
     private static final int HINTS_MAX = 16;
 
     /** An estimate for the object, its roles, its array's header and its entries in the miner's lists. */
-    private static final int FIXED_BYTES = 220;
+    private static final int FIXED_BYTES = 228;
 
     private final long id;
     private final long number;
     private final int version;
+
+    /** The {@link SeverityClasses} of its messages. Only a pattern from an older release can have several. */
+    private int severities;
 
     /** The template's token codes, as defined by {@link LogMessageTokens}. */
     private int[] tokens;
@@ -59,10 +72,11 @@ public final class LogPattern {
     /** The cached heap estimate; 0 until computed. */
     private int bytes;
 
-    LogPattern(LogMessageTokens first, long number) {
-        this.id = first.hash();
+    LogPattern(long id, LogMessageTokens first, long number, int version, int severity) {
+        this.id = id;
         this.number = number;
-        this.version = VERSION;
+        this.version = version;
+        this.severities = severity;
         this.tokens = first.toArray();
         this.tokenizedTemplate = TokenizedTemplate.join(first.tokenTexts());
     }
@@ -71,6 +85,7 @@ public final class LogPattern {
         this.id = id;
         this.number = stored.number();
         this.version = stored.version();
+        this.severities = stored.severities();
         this.tokens = stored.tokens();
         this.tokenizedTemplate = tokenizedTemplate;
         this.messageHashes = SmallHashSets.union(SmallHashSets.NONE, stored.forms(), MESSAGE_HASHES_MAX);
@@ -78,7 +93,7 @@ public final class LogPattern {
     }
 
     Stored toStored() {
-        return new Stored(number, tokens, messageHashes, hints, version);
+        return new Stored(number, tokens, messageHashes, hints, version, severities);
     }
 
     /**
@@ -158,13 +173,25 @@ public final class LogPattern {
         return pinned || isVersion0();
     }
 
+    int severities() {
+        return severities;
+    }
+
+    boolean hasSeverity(int anyOf) {
+        return (severities & anyOf) != 0;
+    }
+
+    boolean isVersion1() {
+        return version == 1;
+    }
+
     boolean isVersion0() {
         return version == 0;
     }
 
     /** Returns the cached classification of the token positions, such as those that identify the event. */
     TokenRoles roles() {
-        roles = roles != null ? roles : TokenRoles.of(tokens, tokenizedTemplate);
+        roles = roles != null ? roles : TokenRoles.of(tokens, tokenizedTemplate, version);
         return roles;
     }
 
@@ -192,6 +219,7 @@ public final class LogPattern {
 
     void mergeInto(LogPattern older) {
         mergedInto = older;
+        older.severities |= severities;
         older.addMessageHash(id);
         older.messageHashes = SmallHashSets.union(older.messageHashes, messageHashes, MESSAGE_HASHES_MAX);
         older.hints = SmallHashSets.union(older.hints, hints, HINTS_MAX);

@@ -1,6 +1,7 @@
 package io.synap.logs.mining.pattern;
 
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -102,7 +103,13 @@ public final class LogPatternRegistry {
      * @param body the whole entry, for examples
      */
     public Mined add(String message, long timeMillis, long receivedMillis, String level, String body) {
-        return countEntry("", miner.add(message, body, Map.of()), timeMillis, receivedMillis, level, body);
+        return countEntry(
+                "",
+                miner.add(message, body, Map.of(), LogEntryLevel.of(level)),
+                timeMillis,
+                receivedMillis,
+                level,
+                body);
     }
 
     /**

@@ -43,8 +43,8 @@ final class PatternMergeCandidates {
     /** The distinct-word threshold if only one constant word would remain. */
     private static final int DISTINCT_WORDS_IF_ONE_CONSTANT_MIN = 16;
 
-    /** The distinct-word threshold for a route segment. An API rarely has this many resources under one path. */
-    private static final int DISTINCT_ROUTE_SEGMENTS_MIN = 32;
+    /** The distinct-word threshold for a route segment, and for half or more of a statement in brackets. */
+    private static final int MANY_VALUES_MIN = 32;
 
     /** The candidates in LRU order; the most recently added or matched is last. */
     private final List<LogPattern> patterns = new ArrayList<>(2);
@@ -106,10 +106,10 @@ final class PatternMergeCandidates {
      * Returns the matching pattern with the fewest wildcards, the oldest on a tie, or null. Applies each known wildcard
      * mask to the tokens and looks up the result. The match becomes the most recently used candidate.
      *
-     * @param byTokens the wildcard patterns, keyed by token hash
+     * @param byTokens the wildcard patterns, keyed by token hash, salted with the severity class
      */
     @Nullable
-    LogPattern matchAndMarkUsed(int[] tokens, Map<Long, LogPattern> byTokens) {
+    LogPattern matchAndMarkUsed(int[] tokens, int severity, Map<Long, LogPattern> byTokens) {
         LogPattern best = null;
         int fewestWildcards = Integer.MAX_VALUE;
         int[] maskedTokens = new int[tokens.length];
@@ -119,7 +119,8 @@ final class PatternMergeCandidates {
                 continue;
             }
             Arrays.setAll(maskedTokens, i -> (positions >>> i & 1) == 0 ? tokens[i] : LogMessageTokens.ANY);
-            LogPattern candidate = byTokens.get(LogMessageTokens.hash(maskedTokens, maskedTokens.length));
+            LogPattern candidate = byTokens.get(
+                    SeverityClasses.salt(LogMessageTokens.hash(maskedTokens, maskedTokens.length), severity));
             if (candidate != null && (best == null || count < fewestWildcards || candidate.number() < best.number())) {
                 best = candidate;
                 fewestWildcards = count;
@@ -141,7 +142,7 @@ final class PatternMergeCandidates {
         }
         int[] tokens = pattern.tokens();
         long wordPositions = wordPositions(tokens);
-        List<Neighbour> neighbours = findNeighbours(tokens, wordPositions);
+        List<Neighbour> neighbours = findNeighbours(tokens, wordPositions, pattern.severities());
         long[] differences =
                 neighbours.stream().mapToLong(Neighbour::difference).toArray();
         Merge best = null;
@@ -172,7 +173,7 @@ final class PatternMergeCandidates {
      * Finds the patterns that could merge with these tokens. Patterns that differ in a state are excluded, because the
      * merge search is quadratic.
      */
-    private List<Neighbour> findNeighbours(int[] tokens, long wordPositions) {
+    private List<Neighbour> findNeighbours(int[] tokens, long wordPositions, int severities) {
         PatternTokenCardinality.States states =
                 cardinality == null ? PatternTokenCardinality.States.NONE : cardinality.states();
         // In an access log line, these positions hold the HTTP method, path and status. Differences there do not count
@@ -181,7 +182,7 @@ final class PatternMergeCandidates {
         List<Neighbour> neighbours = new ArrayList<>();
         for (LogPattern pattern : patterns) {
             long difference = differingPositions(tokens, pattern.tokens(), wordPositions, routePositions, states);
-            if (difference != TOO_DIFFERENT && !pattern.isPinned()) {
+            if (difference != TOO_DIFFERENT && !pattern.isPinned() && pattern.hasSeverity(severities)) {
                 neighbours.add(new Neighbour(pattern, difference));
             }
         }
@@ -253,10 +254,9 @@ final class PatternMergeCandidates {
         return difference;
     }
 
-    private static boolean areRouteParameters(List<LogPattern> group, long segments) {
-        for (long rest = segments; rest != 0; rest &= rest - 1) {
-            if (distinctTokenCount(group, Long.numberOfTrailingZeros(rest), DISTINCT_ROUTE_SEGMENTS_MIN)
-                    < DISTINCT_ROUTE_SEGMENTS_MIN) {
+    private static boolean haveManyValues(List<LogPattern> group, long positions) {
+        for (long rest = positions; rest != 0; rest &= rest - 1) {
+            if (distinctTokenCount(group, Long.numberOfTrailingZeros(rest), MANY_VALUES_MIN) < MANY_VALUES_MIN) {
                 return false;
             }
         }
@@ -272,9 +272,15 @@ final class PatternMergeCandidates {
         int[] tokens = group.getFirst().tokens();
         long routePositions = positions & HttpRequestTokenizer.requestPositions(tokens);
         if (routePositions != 0) {
-            return areRouteParameters(group, routePositions);
+            return haveManyValues(group, routePositions);
         }
         for (LogPattern pattern : group) {
+            // Common words outside the brackets are no evidence if the statement is inside them.
+            long statement =
+                    pattern.roles().enclosed().statement() & pattern.roles().words();
+            if (Long.bitCount(statement & positions) >= Math.max(1, Long.bitCount(statement & ~positions))) {
+                return haveManyValues(group, statement & positions);
+            }
             // Tokens that identify the event, such as exception classes, may vary only in a large group.
             if ((pattern.roles().fixed() & positions) != 0 && group.size() < DISTINCT_WORDS_IF_ONE_CONSTANT_MIN) {
                 return false;

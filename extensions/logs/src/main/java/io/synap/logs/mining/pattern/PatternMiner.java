@@ -1,5 +1,6 @@
 package io.synap.logs.mining.pattern;
 
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link VariableMasker} tokenizes each message, and a known token hash resolves with one lookup. Other messages
  * match a wildcard pattern or start a pattern of their own. That pattern can merge with patterns of the same layout,
  * meaning equal token count and punctuation ({@link PatternMergeCandidates}), or with similar ones
- * ({@link SimilarPatternIndex}).
+ * ({@link SimilarPatternIndex}). Both happen only within one of the {@link SeverityClasses}.
  *
  * <p>In a merge the oldest pattern survives and is widened: it gets wildcards where the patterns differ. A pinned
  * pattern (user-edited or legacy) never merges. LRU eviction bounds the memory.
@@ -53,6 +54,8 @@ public final class PatternMiner {
      */
     private final Version0Patterns legacyPatterns = new Version0Patterns(masker);
 
+    private boolean hasVersion1Patterns;
+
     private long patternBytes;
     /**
      * The heap size of patterns that were merged into others. {@link #patternsByTokenHash} references them until the next
@@ -79,15 +82,15 @@ public final class PatternMiner {
      * @param start where the message starts in the line
      */
     public LogPattern add(String line, int start) {
-        return addTokenized(masker.mask(line, start));
+        return addTokenized(masker.mask(line, start), line, start, SeverityClasses.ROUTINE);
     }
 
     /** Returns the pattern of a parsed log entry, creating or merging patterns as needed. */
     public LogPattern add(ParsedLogEntry entry) {
-        return add(entry.message(), entry.body(), entry.fields());
+        return add(entry.message(), entry.body(), entry.fields(), entry.level());
     }
 
-    LogPattern add(String message, String body, Map<String, String> fields) {
+    LogPattern add(String message, String body, Map<String, String> fields, LogEntryLevel level) {
         LogPattern legacyPattern = legacyPatterns.findIfLikely(message);
         if (legacyPattern != null) {
             return legacyPattern;
@@ -99,17 +102,27 @@ public final class PatternMiner {
         legacyPattern = legacyPatterns.isEmpty()
                 ? null
                 : legacyPatterns.find(text, message, body, patternsByTokenHash.containsKey(tokens.hash()));
-        return legacyPattern != null ? legacyPattern : addTokenized(tokens);
+        return legacyPattern != null ? legacyPattern : addTokenized(tokens, text, 0, SeverityClasses.of(level));
     }
 
-    private LogPattern addTokenized(LogMessageTokens tokens) {
-        Long hash = tokens.hash();
+    private LogPattern addTokenized(LogMessageTokens tokens, String text, int start, int severity) {
+        long hash = tokens.hash();
         LogPattern pattern = patternsByTokenHash.get(hash);
+        if (pattern == null || !accepts(pattern.current(), tokens, severity)) {
+            // The severity class that has these tokens first gets the plain hash.
+            long saltedHash = SeverityClasses.salt(hash, severity);
+            hash = pattern == null ? hash : saltedHash;
+            pattern = patternsByTokenHash.get(saltedHash);
+        }
         if (pattern == null) {
             if (bytes() > bytesMax) {
                 evictLeastRecentlyUsed();
             }
-            pattern = matchOrCreate(tokens).current();
+            if (hasVersion1Patterns && masker.hasQuotedSentence()) {
+                pattern = matchVersion1(masker.mask(text, start, /* version= */ 1), severity);
+                var _ = masker.mask(text, start);
+            }
+            pattern = (pattern != null ? pattern : matchOrCreate(hash, tokens, severity)).current();
             pattern.addMessageHash(hash);
             patternsByTokenHash.put(hash, pattern);
         }
@@ -123,6 +136,32 @@ public final class PatternMiner {
         return pattern;
     }
 
+    /** A pattern takes a message of another severity class only if both have the same text. */
+    private static boolean accepts(LogPattern pattern, LogMessageTokens tokens, int severity) {
+        return pattern.hasSeverity(severity)
+                || (pattern.hash() == tokens.hash() && pattern.wildcards() == 0 && !tokens.isUnspecific());
+    }
+
+    /** Returns the version 1 pattern that covers these tokens under its own rules, or null. */
+    private @Nullable LogPattern matchVersion1(LogMessageTokens tokens, int severity) {
+        LogPattern known = patternsByTokenHash.get(tokens.hash());
+        known = known != null ? known.current() : match(tokens.toArray(), severity);
+        if (known != null && known.isVersion1() && known.hasSeverity(severity)) {
+            return known;
+        }
+        LogPattern message = new LogPattern(tokens.hash(), tokens, createdCount, /* version= */ 1, severity);
+        return coveringPattern(similarIndex.find(message, /* isMessage= */ true, hints));
+    }
+
+    /** Returns the existing pattern if it has variables wherever the message differs, and refreshes its LRU position. */
+    private @Nullable LogPattern coveringPattern(@Nullable TemplateDiff diff) {
+        if (diff == null || !diff.justifiesMergeAlone() || !diff.isCoveredByExistingTemplate()) {
+            return null;
+        }
+        similarIndex.add(diff.existing());
+        return diff.existing();
+    }
+
     /** The tokens of the last message, which are valid until the next one. */
     LogMessageTokens lastMessageTokens() {
         return masker.tokens();
@@ -131,6 +170,7 @@ public final class PatternMiner {
     /** Restores a pattern from its stored state. */
     LogPattern restore(long id, String tokenizedTemplate, LogPattern.Stored stored) {
         LogPattern pattern = new LogPattern(id, tokenizedTemplate, stored);
+        hasVersion1Patterns |= pattern.isVersion1();
         createdCount = Math.max(createdCount, pattern.number() + 1);
         patterns.add(pattern);
         addMergeCandidate(pattern);
@@ -161,9 +201,13 @@ public final class PatternMiner {
     }
 
     static long retainedBytes(LogPattern pattern) {
-        // The lookup table has one entry per message hash, one for the id, and one for the template if it has
+        // The lookup table has one entry per message hash, one for the id, and one per severity class if the template
+        // has
         // wildcards.
-        return pattern.bytes() + (pattern.messageHashes().length + (pattern.wildcards() == 0 ? 1L : 2L)) * ENTRY_BYTES;
+        return pattern.bytes()
+                + (pattern.messageHashes().length
+                                + (pattern.wildcards() == 0 ? 1L : 1L + Integer.bitCount(pattern.severities())))
+                        * ENTRY_BYTES;
     }
 
     /** The patterns that were neither merged nor evicted, the oldest first. */
@@ -176,20 +220,23 @@ public final class PatternMiner {
         return evictedCount;
     }
 
-    private LogPattern matchOrCreate(LogMessageTokens tokens) {
+    private LogPattern matchOrCreate(long id, LogMessageTokens tokens, int severity) {
         int[] tokenCodes = tokens.toArray();
-        LogPattern pattern = match(tokenCodes);
+        LogPattern pattern = match(tokenCodes, severity);
         if (pattern != null) {
             hints.learnValues(pattern, tokenCodes, pattern.wildcards());
             return pattern;
         }
-        pattern = new LogPattern(tokens, createdCount);
+        pattern = new LogPattern(id, tokens, createdCount, LogPattern.VERSION, severity);
+        LogPattern covering =
+                hasVersion1Patterns && !pattern.roles().enclosed().isEmpty() ? matchVersion1(tokens, severity) : null;
+        if (covering != null) {
+            return covering;
+        }
         TemplateDiff diff = similarIndex.find(pattern, /* isMessage= */ true, hints);
-        // An existing template already has variables wherever the message differs. Reuse it and refresh its LRU
-        // position.
-        if (diff != null && diff.justifiesMergeAlone() && diff.isCoveredByExistingTemplate()) {
-            similarIndex.add(diff.existing());
-            return diff.existing();
+        covering = coveringPattern(diff);
+        if (covering != null) {
+            return covering;
         }
         createdCount++;
         patterns.add(pattern);
@@ -230,9 +277,9 @@ public final class PatternMiner {
         similarIndex.add(pattern);
     }
 
-    private @Nullable LogPattern match(int[] tokens) {
+    private @Nullable LogPattern match(int[] tokens, int severity) {
         PatternMergeCandidates mergeCandidates = candidatesByLayoutHash.get(PatternMergeCandidates.layoutHash(tokens));
-        return mergeCandidates == null ? null : mergeCandidates.matchAndMarkUsed(tokens, patternsByTokenHash);
+        return mergeCandidates == null ? null : mergeCandidates.matchAndMarkUsed(tokens, severity, patternsByTokenHash);
     }
 
     private PatternMergeCandidates getOrCreateMergeCandidates(int[] tokens) {
@@ -251,8 +298,15 @@ public final class PatternMiner {
             patternsByTokenHash.putIfAbsent(messageHash, pattern);
         }
         if (pattern.wildcards() != 0) {
-            patternsByTokenHash.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
+            forEachTemplateHash(pattern, hash -> patternsByTokenHash.put(hash, pattern));
             getOrCreateMergeCandidates(pattern.tokens()).addWildcardMask(pattern.wildcards());
+        }
+    }
+
+    private static void forEachTemplateHash(LogPattern pattern, Consumer<Long> action) {
+        long hash = LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length);
+        for (int rest = pattern.severities(); rest != 0; rest &= rest - 1) {
+            action.accept(SeverityClasses.salt(hash, Integer.lowestOneBit(rest)));
         }
     }
 
@@ -274,7 +328,7 @@ public final class PatternMiner {
             getOrCreateMergeCandidates(pattern.tokens()).remove(pattern);
             similarIndex.remove(pattern);
             if (pattern.wildcards() != 0) {
-                patternsByTokenHash.remove(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length));
+                forEachTemplateHash(pattern, patternsByTokenHash::remove);
             }
             if (pattern != oldest) {
                 mergedBytes += pattern.bytes();

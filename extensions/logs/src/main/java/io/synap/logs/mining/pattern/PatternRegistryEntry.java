@@ -75,7 +75,12 @@ final class PatternRegistryEntry {
     static PatternRegistryEntry restore(StoredPattern stored, PatternMiner miner) {
         StoredPattern.Head head = stored.head();
         long id = SmallHashSets.ofId(head.id());
-        LogPattern pattern = stored.mined() == null ? null : miner.restore(id, head.pieces(), stored.mined());
+        LogPattern pattern = stored.mined() == null
+                ? null
+                : miner.restore(
+                        id,
+                        head.pieces(),
+                        stored.mined().withLevels(head.levels().keySet()));
         PatternRegistryEntry trackedPattern = new PatternRegistryEntry(id, head.pieces(), pattern, head.splitFrom());
         trackedPattern.setOverrides(head.editsOrNone());
         head.formerIds().forEach(formerId -> trackedPattern.addFormerId(SmallHashSets.ofId(formerId)));

@@ -89,7 +89,7 @@ final class SimilarPatternIndex {
     TemplateDiff find(LogPattern pattern, boolean isMessage, PatternVariableHints hints) {
         TemplateDiff best = null;
         long[] likelyHunkPositions = SmallHashSets.NONE;
-        for (LogPattern candidate : candidates(pattern)) {
+        for (LogPattern candidate : candidates(pattern, isMessage && pattern.isVersion1())) {
             if (differFirstInOpposites(candidate.tokens(), pattern.tokens())) {
                 continue;
             }
@@ -130,7 +130,7 @@ final class SimilarPatternIndex {
     }
 
     /** Returns up to {@link #DIFFS_MAX} patterns to compare, most similar first. */
-    private List<LogPattern> candidates(LogPattern pattern) {
+    private List<LogPattern> candidates(LogPattern pattern, boolean isVersion1Only) {
         TokenRoles patternRoles = pattern.roles();
         List<LogPattern> nearest = new ArrayList<>();
         int[] distances = new int[DIFFS_MAX + 1];
@@ -146,6 +146,8 @@ final class SimilarPatternIndex {
                 // Require at least two shared words for each required word that one side lacks.
                 if (missing > MISSING_WORDS_MAX
                         || missing > Long.bitCount(patternRoles.allWordsFilter() & roles.allWordsFilter()) / 2
+                        || !candidate.hasSeverity(pattern.severities())
+                        || (isVersion1Only && !candidate.isVersion1())
                         || candidate == pattern) {
                     continue;
                 }

@@ -40,6 +40,11 @@ final class TemplateDiff {
             return intersect(pattern.roles().statementWords());
         }
 
+        int sentenceWordCount() {
+            return bitCount(intersect(
+                    pattern.roles().enclosed().sentences() & pattern.roles().words()));
+        }
+
         int count(int token) {
             int count = 0;
             for (int i = from; i < to; i++) {
@@ -248,7 +253,10 @@ final class TemplateDiff {
             return COST_PROHIBITIVE;
         }
         if (left.isInValue() && right.isInValue()) {
-            return COST_VALUE;
+            // Until a position has been seen to vary, the common words must outweigh a sentence there.
+            return left.containsLearnedWildcard() || right.containsLearnedWildcard()
+                    ? COST_VALUE
+                    : Math.max(COST_VALUE, left.sentenceWordCount() + right.sentenceWordCount());
         }
         int cost = Math.max(substitutionCost(left, right), substitutionCost(right, left));
         if (isTrailingSql(left) && isTrailingSql(right)) {

@@ -12,6 +12,7 @@ import static io.synap.logs.mining.pattern.LogMessageTokens.isWord;
  * @param names words that look like identifiers, or follow a label such as "user"
  * @param events words that describe the event, such as verbs
  * @param fixed tokens that must be equal in all messages of a pattern: exception classes, routes, event types
+ * @param enclosed the text in brackets that is not simply a value
  * @param queryStart the start of a trailing SQL statement; the token count if there is none
  * @param requiredWordsFilter a Bloom filter of the words that every message of the statement almost certainly has
  * @param allWordsFilter a Bloom filter of all words
@@ -22,6 +23,7 @@ record TokenRoles(
         long names,
         long events,
         long fixed,
+        EnclosedText enclosed,
         int queryStart,
         long requiredWordsFilter,
         long allWordsFilter) {
@@ -31,8 +33,10 @@ record TokenRoles(
     /** A message with at least this many separators not followed by a space is a delimited list of fields. */
     private static final int SEPARATORS_MIN = 6;
 
-    static TokenRoles of(int[] tokens, String tokenizedTemplate) {
-        return new Classifier(tokens, TokenizedTemplate.split(tokenizedTemplate)).classifyAll();
+    static TokenRoles of(int[] tokens, String tokenizedTemplate, int version) {
+        String[] texts = TokenizedTemplate.split(tokenizedTemplate);
+        return new Classifier(tokens, texts, version >= 2 ? EnclosedText.of(tokens, texts) : EnclosedText.NONE)
+                .classifyAll();
     }
 
     /** The words that are probably written in the log statement. */
@@ -47,6 +51,7 @@ record TokenRoles(
     private static final class Classifier {
         private final int[] tokens;
         private final String[] tokenTexts;
+        private final EnclosedText enclosed;
 
         /** The number of equals signs, as in "key=value". */
         private int pairCount;
@@ -66,7 +71,8 @@ record TokenRoles(
         private long events;
         private long fixed;
 
-        Classifier(int[] tokens, String[] tokenTexts) {
+        Classifier(int[] tokens, String[] tokenTexts, EnclosedText enclosed) {
+            this.enclosed = enclosed;
             this.tokens = tokens;
             this.tokenTexts = tokenTexts;
             for (int i = 0; i < tokens.length; i++) {
@@ -106,7 +112,9 @@ record TokenRoles(
                         || (WordClass.SQL.contains(tokens[i]) && textWords > 0 && !isWord(tokenAt(i - 1)))) {
                     queryStart = depth > 0 ? queryStart : Math.min(queryStart, i);
                 }
-                if (!isWord(tokens[i])) {
+                if ((enclosed.statement() >>> i & 1) != 0) {
+                    classifyEnclosedStatement(i);
+                } else if (!isWord(tokens[i])) {
                     // Punctuation and variables are part of a value inside brackets (excluding the outermost pair) and
                     // in a delimited list.
                     values |= (depth > 0 && depth > bracketDepthChange(i)) || separatorCount >= SEPARATORS_MIN
@@ -125,7 +133,27 @@ record TokenRoles(
             // The required words are the fixed ones, and the literal words before any SQL.
             long required = words & (fixed | (~values & ~names & WildcardSpans.range(0, queryStart)));
             return new TokenRoles(
-                    words, values, names, events, fixed, queryStart, bloomFilter(required), bloomFilter(words));
+                    words,
+                    values,
+                    names,
+                    events,
+                    fixed,
+                    enclosed,
+                    queryStart,
+                    bloomFilter(required),
+                    bloomFilter(words));
+        }
+
+        /** No such word counts as a name, because it is often the logging method, or a phrase in title case. */
+        private void classifyEnclosedStatement(int index) {
+            if (isWord(tokens[index])) {
+                long bit = 1L << index;
+                String word = tokenTexts[index].strip();
+                words |= bit;
+                fixed |= isExceptionClassName(word) ? bit : 0;
+                boolean fillsBrackets = bracketDepthChange(index - 1) > 0 && tokenAt(index + 1) == ']';
+                events |= fillsBrackets || word.indexOf(' ') > 0 || isEventWord(index, word) ? bit : 0;
+            }
         }
 
         private void classifyWord(int index, boolean isInBrackets) {
@@ -214,11 +242,8 @@ record TokenRoles(
          * not follow a label.
          */
         private boolean isEventWord(int index, String word) {
-            return WordClass.EVENT.contains(tokens[index])
-                    || WordClass.FAILURE.contains(tokens[index])
-                    || WordClass.OPPOSITE.contains(tokens[index])
-                    || ((word.endsWith("ed") || word.endsWith("ing"))
-                            && word.length() > 5
+            return WordClass.describesEvent(tokens[index])
+                    || (WordClass.isParticiple(word, 0, word.length())
                             && !WordClass.LABEL.contains(tokenAt(index - 1)));
         }
 

@@ -10,7 +10,7 @@ import io.synap.logs.parse.KeywordSet;
 
 /**
  * Splits a log message into {@link LogMessageTokens} and masks what looks like a variable: numbers, ids, times,
- * addresses, paths and quoted text. It also flags words that are probably values. It reads each character a bounded
+ * addresses, paths and quoted values. It also flags words that are probably values. It reads each character a bounded
  * number of times. Confined to one thread.
  *
  * <p>A mark is a punctuation token, and a run is a sequence of word characters. {@code kind(c)} returns a character's
@@ -61,6 +61,12 @@ final class VariableMasker {
     /** Whether the rules of {@link LogPattern#VERSION} 1 apply: nested headers, requests and quoted messages. */
     private boolean readsStructure;
 
+    /** Whether the rule of version 2 applies: a quoted sentence can be the text of the statement. */
+    private boolean readsQuotedSentences;
+
+    /** The index of the quote that closes the last such sentence; -1 if the message has none. */
+    private int quotedSentenceEnd;
+
     private boolean differsFromLegacyTokenization;
 
     /** Whether an HTTP request has been read in this message, so that the rest consists of access log fields. */
@@ -80,9 +86,12 @@ final class VariableMasker {
 
     /** The tokens of the message that starts at this place of the line. They are valid until the next call. */
     LogMessageTokens mask(String text, int from) {
-        int messageStart = NestedHeader.messageStart(text, from);
-        differsFromLegacyTokenization = messageStart > from;
-        return mask(text, messageStart, /* readingStructure= */ true);
+        return mask(text, from, LogPattern.VERSION);
+    }
+
+    /** Whether version 1 rules would tokenize the last message differently. */
+    boolean hasQuotedSentence() {
+        return quotedSentenceEnd >= 0;
     }
 
     /** The tokens of the last message. */
@@ -97,14 +106,17 @@ final class VariableMasker {
 
     /** Tokenizes by the version 0 rules. Stored patterns depend on the result, so it must never change. */
     LogMessageTokens maskAsVersion0(String text, int from) {
-        return mask(text, from, /* readingStructure= */ false);
+        return mask(text, from, /* version= */ 0);
     }
 
-    private LogMessageTokens mask(String text, int from, boolean readingStructure) {
-        readsStructure = readingStructure;
+    /** Tokenizes by the rules of a {@link LogPattern#VERSION}. */
+    LogMessageTokens mask(String text, int from, int version) {
+        readsStructure = version >= 1;
+        readsQuotedSentences = version >= 2;
         line = text;
-        start = from;
-        end = Math.min(text.length(), from + CHARS_MAX);
+        start = readsStructure ? NestedHeader.messageStart(text, from) : from;
+        differsFromLegacyTokenization = start > from;
+        end = Math.min(text.length(), start + CHARS_MAX);
         tokenize(false);
         if (hasDottedNames && tokens.wordCount() == 0) {
             tokenize(true);
@@ -120,6 +132,7 @@ final class VariableMasker {
         hasSeenLowerCaseWord = false;
         isAfterHttpRequest = false;
         openBrackets = 0;
+        quotedSentenceEnd = -1;
         tokens.reset(line);
         for (int next = start; next < end && !tokens.isFull(); ) {
             char first = line.charAt(next);
@@ -221,7 +234,7 @@ final class VariableMasker {
 
     private int readQuoted(int open, char quote) {
         // A quote directly after a letter or digit is an apostrophe or a closing quote.
-        if (isAlphanumeric(open - 1)) {
+        if (isAlphanumeric(open - 1) || open == quotedSentenceEnd) {
             return emitPunctuation(open);
         }
         int close = line.indexOf(quote, open + 1, Math.min(end, open + 2 + QUOTED_CHARS_MAX));
@@ -236,7 +249,24 @@ final class VariableMasker {
             tokens.addWord(emitPunctuation(open), methodEnd, methodEnd);
             return emitPunctuation(emitVariable(methodEnd + 1, close));
         }
+        if (readsQuotedSentences && charAt(methodEnd) == ' ' && isStatementText(open, close)) {
+            quotedSentenceEnd = close;
+            differsFromLegacyTokenization = true;
+            return emitPunctuation(open);
+        }
         return emitEnclosedVariable(open, close);
+    }
+
+    /** Whether the quotes hold a sentence that is no field's value, with few words before it and at most fields after it. */
+    private boolean isStatementText(int open, int close) {
+        return openBrackets == 0
+                && !isAfterHttpRequest
+                && tokens.codeFromEnd(1) != '='
+                && (!Character.isLetter(charAt(close + 2))
+                        || charAt(runEnd(close + 2)) == '='
+                        || tokens.wordCount() == 0)
+                && tokens.hasFewTextWords()
+                && EnclosedText.isSentence(line, open + 1, close);
     }
 
     /** A list of simple items is one variable, and so is an empty one, but not the brackets of a call. */

@@ -149,6 +149,6 @@ final class Version0Patterns {
 
     private @Nullable LogPattern matchWildcards(int[] tokens) {
         PatternMergeCandidates candidates = byLayout.get(PatternMergeCandidates.layoutHash(tokens));
-        return candidates == null ? null : candidates.matchAndMarkUsed(tokens, byTokens);
+        return candidates == null ? null : candidates.matchAndMarkUsed(tokens, /* severity= */ 0, byTokens);
     }
 }

@@ -53,6 +53,15 @@ enum WordClass {
                 .toArray();
     }
 
+    static boolean describesEvent(int token) {
+        return EVENT.contains(token) || FAILURE.contains(token) || OPPOSITE.contains(token);
+    }
+
+    /** Whether the range is a longer word in -ed or -ing. */
+    static boolean isParticiple(String text, int from, int to) {
+        return to - from > 5 && (text.startsWith("ed", to - 2) || text.startsWith("ing", to - 3));
+    }
+
     boolean contains(int token) {
         return LogMessageTokens.isWord(token) && Arrays.binarySearch(wordHashes, LogMessageTokens.wordHash(token)) >= 0;
     }

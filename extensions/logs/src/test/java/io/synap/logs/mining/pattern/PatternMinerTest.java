@@ -2,6 +2,7 @@ package io.synap.logs.mining.pattern;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.logs.parse.LogEntryLevel;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,7 +100,7 @@ class PatternMinerTest {
     @Test
     void firewallLogLinesAreGroupedByTheirMessageCodeRatherThanTheirText() {
         for (String line : List.of("1: Built inbound link", "1: Built outbound fast link", "2: Built inbound link")) {
-            miner.add(line.substring(3), "Mar 1 10:00:00 fw %FW-6-" + line, Map.of());
+            miner.add(line.substring(3), "Mar 1 10:00:00 fw %FW-6-" + line, Map.of(), LogEntryLevel.INFO);
         }
         assertThat(templates()).containsExactly("%FW-6-1: Built <*> link", "%FW-6-2: Built inbound link");
     }
@@ -123,7 +124,11 @@ class PatternMinerTest {
     void httpRouteAndStatusAreAddedToTheTemplateOnlyIfTheMessageTextIsGeneric() {
         for (String message : List.of("handled request", "request has no session")) {
             for (String status : List.of("200", "204", "502")) {
-                miner.add(message, "", Map.of("req.method", "GET", "req.url", "/orders/" + status, "status", status));
+                miner.add(
+                        message,
+                        "",
+                        Map.of("req.method", "GET", "req.url", "/orders/" + status, "status", status),
+                        LogEntryLevel.INFO);
             }
         }
         assertThat(templates())

@@ -3,6 +3,7 @@ package io.synap.logs.mining.pattern;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
@@ -60,11 +61,9 @@ class Version0PatternsTest {
     }
 
     private static LogPattern store(PatternMiner miner, String message) {
-        LogPattern first = new LogPattern(new VariableMasker().maskAsVersion0(message, 0), 0);
-        return miner.restore(
-                first.hash(),
-                first.tokenizedTemplate(),
-                new LogPattern.Stored(0, first.tokens(), new long[0], new long[0], 0));
+        LogMessageTokens tokens = new VariableMasker().maskAsVersion0(message, 0);
+        LogPattern first = new LogPattern(tokens.hash(), tokens, 0, 0, SeverityClasses.ALL);
+        return miner.restore(first.hash(), first.tokenizedTemplate(), first.toStored());
     }
 
     @Test
@@ -80,7 +79,11 @@ class Version0PatternsTest {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
         LogPattern stored = store(miner, "handled request");
         for (String path : List.of("/a", "/b")) {
-            assertThat(miner.add("handled request", "", Map.of("method", "GET", "path", path, "status", "200")))
+            assertThat(miner.add(
+                            "handled request",
+                            "",
+                            Map.of("method", "GET", "path", path, "status", "200"),
+                            LogEntryLevel.INFO))
                     .isSameAs(stored);
         }
     }
