@@ -187,17 +187,11 @@ public final class OfflineAnalysis {
     private AnalysisReport detect(OfflineLogMiner.Patterns patterns) throws IOException {
         AnalysisReportBuilder builder = new AnalysisReportBuilder(
                 patterns.lookup(), PatternClassifier.BUILT_IN, options.zone(), names(LogInput::name)::of);
-        for (long position = 0; position < spool.end(); ) {
-            RecordSpool.Batch batch = spool.read(position);
-            // The detectors break ties by comparing batch ids as text, so these have a fixed width.
-            feed(builder, HexFormat.of().toHexDigits(position), batch, patterns.lookup());
-            position = batch.end();
-            options.progress()
-                    .onProgress(
-                            Pass.DETECTION,
-                            Math.round((double) position / (double) spool.end() * (double) bytesRead),
-                            bytesRead);
-        }
+        spool.forEach((batch, share) -> {
+            feed(builder, batch, patterns.lookup());
+            options.progress().onProgress(Pass.DETECTION, Math.round(share * (double) bytesRead), bytesRead);
+        });
+        options.progress().onProgress(Pass.DETECTION, bytesRead, bytesRead);
         summarize(warnings).forEach(builder::addWarning);
         if (patterns.evicted() > 0) {
             builder.addWarning(patterns.evicted()
@@ -208,9 +202,11 @@ public final class OfflineAnalysis {
                 failures.isEmpty() ? null : "reading failed for " + String.join("; ", summarize(failures)));
     }
 
-    private void feed(AnalysisReportBuilder builder, String batchId, RecordSpool.Batch batch, PatternLookup patterns) {
+    private void feed(AnalysisReportBuilder builder, RecordSpool.Batch batch, PatternLookup patterns) {
         LogInput input = inputs.get(batch.input());
         String source = input.id();
+        // The detectors break ties by comparing batch ids as text, so these have a fixed width.
+        String batchId = HexFormat.of().toHexDigits(batch.position());
         for (int i = 0; i < batch.records().size(); i++) {
             LogRecord stored = batch.records().get(i);
             Found record = new Found("", batchId, i, startMillis, source, patterns.idOf(stored.patternId()), stored);
@@ -262,7 +258,8 @@ public final class OfflineAnalysis {
 
     private void addLocation(JsonNode item, String recordId) throws IOException {
         int dash = recordId.indexOf('-');
-        RecordSpool.Batch batch = spool.read(HexFormat.fromHexDigitsToLong(recordId, 0, dash));
+        RecordSpool.Batch batch =
+                spool.read(HexFormat.fromHexDigitsToLong(recordId, 0, dash)).join();
         int index = Integer.parseInt(recordId.substring(dash + 1));
         LogInput input = inputs.get(batch.input());
         MinedFile file = mined.get(input);

@@ -14,17 +14,26 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.ObjDoubleConsumer;
 
-/** Keeps batches of records in an unlinked temporary file, in the server's stored form. Confined to one thread. */
+/**
+ * Keeps batches of records in an unlinked temporary file, in the server's stored form. Confined to one thread. A second thread
+ * encodes and decodes a few batches meanwhile, which is a sixth of an analysis.
+ */
 final class RecordSpool implements Closeable {
     private static final int HEADER_BYTES = 2 * Integer.BYTES + Long.BYTES;
+    private static final int PENDING_BATCHES_MAX = 8;
 
     /**
      * @param input the index of the file
-     * @param end the position of the next batch
      */
-    record Batch(int input, long firstLine, List<LogRecord> records, long end) {
+    record Batch(long position, int input, long firstLine, List<LogRecord> records) {
         /** The line at which the record with this index starts, from 1. */
         long lineOf(int index) {
             return firstLine + countLines(records.subList(0, index));
@@ -32,6 +41,9 @@ final class RecordSpool implements Closeable {
     }
 
     private final FileChannel file;
+    private final ExecutorService codec = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("synap-spool").factory());
+    private final Queue<CompletableFuture<ByteBuffer>> unwritten = new ArrayDeque<>();
     private long end;
     private int lastInput = -1;
     private long nextLine;
@@ -53,9 +65,24 @@ final class RecordSpool implements Closeable {
         long firstLine = input == lastInput ? nextLine : 1;
         lastInput = input;
         nextLine = firstLine + countLines(records);
+        unwritten.add(CompletableFuture.supplyAsync(() -> encode(input, firstLine, records), codec));
+        if (unwritten.size() > PENDING_BATCHES_MAX) {
+            writeOldest();
+        }
+    }
+
+    private static ByteBuffer encode(int input, long firstLine, List<LogRecord> records) {
         byte[] data = LogRecord.encodeColumns(records);
         ByteBuffer batch = ByteBuffer.allocate(HEADER_BYTES + data.length);
-        batch.putInt(input).putLong(firstLine).putInt(data.length).put(data).flip();
+        return batch.putInt(input)
+                .putLong(firstLine)
+                .putInt(data.length)
+                .put(data)
+                .flip();
+    }
+
+    private void writeOldest() {
+        ByteBuffer batch = unwritten.remove().join();
         try {
             while (batch.hasRemaining()) {
                 end += file.write(batch, end);
@@ -72,21 +99,36 @@ final class RecordSpool implements Closeable {
                 cause));
     }
 
-    long end() {
-        return end;
+    /** Emits all batches in order, each with the fraction of the spool that precedes it. */
+    void forEach(ObjDoubleConsumer<Batch> reader) throws IOException {
+        while (!unwritten.isEmpty()) {
+            writeOldest();
+        }
+        Queue<CompletableFuture<Batch>> decoded = new ArrayDeque<>();
+        for (long position = 0; position < end || !decoded.isEmpty(); ) {
+            if (position < end && decoded.size() < PENDING_BATCHES_MAX) {
+                decoded.add(read(position));
+                position = file.position();
+            } else {
+                Batch batch = decoded.remove().join();
+                reader.accept(batch, (double) batch.position / (double) end);
+            }
+        }
     }
 
-    /** Reads the batch at a position. The first is at 0. */
-    Batch read(long position) throws IOException {
+    /** Reads a batch that has been written, and starts to decode it. */
+    CompletableFuture<Batch> read(long position) throws IOException {
         DataInputStream in = new DataInputStream(Channels.newInputStream(file.position(position)));
         int input = in.readInt();
         long firstLine = in.readLong();
-        List<LogRecord> records = LogRecord.decode(in.readNBytes(in.readInt()));
-        return new Batch(input, firstLine, records, file.position());
+        byte[] data = in.readNBytes(in.readInt());
+        return CompletableFuture.supplyAsync(
+                () -> new Batch(position, input, firstLine, LogRecord.decode(data)), codec);
     }
 
     @Override
     public void close() throws IOException {
+        codec.close();
         file.close();
     }
 }

@@ -21,6 +21,13 @@ public final class DurationExtractor {
     private static final int WORD_CHARS_MAX = 64;
     private static final int CACHED_NAMES_MAX = 4096;
 
+    /** Indexed by ASCII code. */
+    private static final boolean[] PRECEDES_VALUE = new boolean[128];
+
+    static {
+        " \t=([{<>~\"'|:,".chars().forEach(separator -> PRECEDES_VALUE[separator] = true);
+    }
+
     /** Maps each unit name to its length in milliseconds. */
     private static final Map<String, Double> MILLIS_BY_UNIT = units();
 
@@ -85,7 +92,8 @@ public final class DurationExtractor {
     private void extractFromMessage(String text, Map<String, Double> durations) {
         int unnamed = 0;
         for (int index = 0; index < Math.min(text.length(), SCANNED_CHARS_MAX); index++) {
-            ParsedNumber value = isDigit(text, index) && canStartValue(text, index) ? parseValue(text, index) : null;
+            // Separators are tested first, because digits and letters alternate unpredictably in ids.
+            ParsedNumber value = canStartValue(text, index) && isDigit(text, index) ? parseValue(text, index) : null;
             if (value == null) {
                 continue;
             }
@@ -154,7 +162,9 @@ public final class DurationExtractor {
     /** Whether a number can start here, as opposed to inside an id, path, time of day or negative number. */
     private static boolean canStartValue(String text, int index) {
         char before = index == 0 ? ' ' : text.charAt(index - 1);
-        return " \t=([{<>~\"'|".indexOf(before) >= 0 || ((before == ':' || before == ',') && !isDigit(text, index - 2));
+        return before < PRECEDES_VALUE.length
+                && PRECEDES_VALUE[before]
+                && !((before == ':' || before == ',') && isDigit(text, index - 2));
     }
 
     /**
