@@ -38,26 +38,30 @@ public final class RootCliCommand {
     /** Runs the program and returns its exit code ({@link ServerExitCodes}). */
     public static int run(String... arguments) {
         try (CliContext context = CliContext.ofProcess()) {
-            CommandLine commandLine = new CommandLine(new RootCliCommand());
-            commandLine.setExecutionExceptionHandler(
-                    (failure, command, parsed) -> FatalErrorReporter.report(failure, command.getErr()));
-            Objects.requireNonNull(commandLine.getSubcommands().get("logs"))
-                    .addSubcommand("analyze", AnalyzeLogsCommand.command().toSpec(context, List.of()))
-                    .addSubcommand("worker", LogWorkerCommand.command().toSpec(context, List.of()));
-            CliCommandRegistry.addTo(commandLine, context, arguments);
-            CliCommandRegistry.addToGroup(commandLine, "config", ConfigCheckCommand::new);
-            CliCommandRegistry.addToGroup(commandLine, "cluster", LocalClusterCommand::new);
-            CliCommandRegistry.addToGroup(commandLine, "cluster", ClusterRecoverCommand::new);
-            Optional<String> undecodable = ArgumentEncodingCheck.findUndecodable(arguments);
-            if (undecodable.isPresent()) {
-                return FatalErrorReporter.print(
-                        commandLine.getErr(),
-                        "error: USAGE '" + undecodable.get()
-                                + "' is not UTF-8\nhint: write it in UTF-8, under a locale such as"
-                                + " LC_ALL=C.UTF-8; a value can also be @FILE",
-                        ServerExitCodes.USAGE);
-            }
-            return arguments.length == 0 ? commandLine.execute("--help") : commandLine.execute(arguments);
+            return run(context, arguments);
         }
+    }
+
+    static int run(CliContext context, String... arguments) {
+        CommandLine commandLine = new CommandLine(new RootCliCommand());
+        commandLine.setExecutionExceptionHandler(
+                (failure, command, parsed) -> FatalErrorReporter.report(failure, command.getErr()));
+        Objects.requireNonNull(commandLine.getSubcommands().get("logs"))
+                .addSubcommand("analyze", AnalyzeLogsCommand.command().toSpec(context, List.of()))
+                .addSubcommand("worker", LogWorkerCommand.command().toSpec(context, List.of()));
+        CliCommandRegistry.addTo(commandLine, context, arguments);
+        CliCommandRegistry.addToGroup(commandLine, "config", ConfigCheckCommand::new);
+        CliCommandRegistry.addToGroup(commandLine, "cluster", LocalClusterCommand::new);
+        CliCommandRegistry.addToGroup(commandLine, "cluster", ClusterRecoverCommand::new);
+        Optional<String> undecodable = ArgumentEncodingCheck.findUndecodable(arguments);
+        if (undecodable.isPresent()) {
+            return FatalErrorReporter.print(
+                    commandLine.getErr(),
+                    "error: USAGE '" + undecodable.get()
+                            + "' is not UTF-8\nhint: write it in UTF-8, under a locale such as"
+                            + " LC_ALL=C.UTF-8; a value can also be @FILE",
+                    ServerExitCodes.USAGE);
+        }
+        return arguments.length == 0 ? commandLine.execute("--help") : commandLine.execute(arguments);
     }
 }

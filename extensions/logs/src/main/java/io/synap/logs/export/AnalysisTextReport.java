@@ -22,6 +22,7 @@ final class AnalysisTextReport {
     private static final int PARAGRAPH_ROWS_MAX = 4;
     private static final int ERRORS_MAX = 3;
     private static final int NOTES_MAX = 2;
+    private static final List<String> ERROR_LEVELS = List.of("error", "fatal");
 
     private final AnalysisReport report;
     private final JsonNode document;
@@ -91,7 +92,7 @@ final class AnalysisTextReport {
         // A log that fails from its first line has no change, but its reader still needs the errors.
         List<JsonNode> errors = document.at("/result/patterns")
                 .valueStream()
-                .filter(pattern -> List.of("error", "fatal").contains(text(pattern, "level"))
+                .filter(pattern -> ERROR_LEVELS.contains(text(pattern, "level"))
                         && pattern.has("location")
                         && ReportItemRenderer.problemCount(pattern) > 0)
                 .sorted(Comparator.comparingLong(ReportItemRenderer::problemCount)
@@ -127,7 +128,10 @@ final class AnalysisTextReport {
                     valueFormat.time(beganMillis) + " " + valueFormat.zone()
                             + (change.path("ongoing").asBoolean() ? ", and lasts to the end of the log" : ""));
         }
-        addParagraph(finding.change() == null ? "Unusual" : "Likely cause", headline(finding), 2);
+        addParagraph(
+                finding.change() == null ? "Unusual" : "Likely cause",
+                change.hasNonNull("peer") ? text(change, "peer") + ": calls to it fail" : headline(finding),
+                2);
         addParagraph("", finding.explanation(), PARAGRAPH_ROWS_MAX);
         String message = text(json.path("location"), "message");
         addRow("Evidence", ReportValueFormat.location(json));
@@ -166,9 +170,11 @@ final class AnalysisTextReport {
 
     private static String headline(AnomalyFinding finding) {
         AnomalyFinding.Change change = finding.change();
-        return change == null
-                ? finding.title()
-                : change.service() + ": " + finding.title().toLowerCase(Locale.ROOT);
+        String title = finding.title();
+        if (finding.kind() == AnomalyFinding.Kind.NEW_PATTERN) {
+            title = ERROR_LEVELS.contains(finding.level()) ? "New error" : "New message";
+        }
+        return change == null ? title : change.service() + ": " + title.toLowerCase(Locale.ROOT);
     }
 
     private void renderNotes() {

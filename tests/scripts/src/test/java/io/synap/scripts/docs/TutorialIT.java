@@ -28,6 +28,7 @@ final class TutorialIT {
         assertThat(tutorial.blocks().stream().flatMap(block -> block.typed().stream()))
                 .hasSizeGreaterThan(15);
 
+        Files.createSymbolicLink(folder.resolve("docs"), CheckoutProcessRunner.CHECKOUT.resolve("docs"));
         // A reader comes from the README, with the same data.
         type(folder, List.of(MarkdownPage.read("README.md"), tutorial));
         type(folder, List.of(MarkdownPage.of("docs/get-started/tutorial.md after the restart", parts[1])));

@@ -161,7 +161,7 @@ public final class CorrelationDetector {
                     .orElseThrow();
             allocatedTimestampSlots -= largest.capacity() / 2;
             largest.halve();
-            limitsReached.add("Of the busiest, only the latest records were compared.");
+            limitsReached.add("Of the busiest series, only the latest records were compared for correlations.");
         }
     }
 
@@ -208,7 +208,7 @@ public final class CorrelationDetector {
                 .toList();
         if (candidates.size() > COMPARED_MAX) {
             limitsReached.add("Only " + COMPARED_MAX + " of " + candidates.size()
-                    + " were compared: errors, and then the most frequent.");
+                    + " series were compared for correlations: errors, and then the most frequent.");
         }
         List<SubjectState> compared = candidates.subList(0, Math.min(candidates.size(), COMPARED_MAX));
         // The significance threshold is corrected for the number of tests: every ordered pair at every lag.
