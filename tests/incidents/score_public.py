@@ -54,7 +54,9 @@ def reported_causes(report: Any) -> list[Cause]:
     """Reads an analysis or its result. A finding outside an incident blames no service, but keeps its rank."""
     changes = (finding.get("change") for finding in report.get("result", report)["anomalies"])
     return [
-        Cause(Path(change["service"]).name.removesuffix(".log"), change["evidence"]) if change else Cause("", "")
+        Cause(Path(change.get("peer") or change["service"]).name.removesuffix(".log"), change["evidence"])
+        if change
+        else Cause("", "")
         for change in changes
     ]
 

@@ -115,6 +115,7 @@ public final class LogFindingDescriptors {
             integer("resolution_ms", "The precision of the finding's start time."),
             flag("ongoing", "Whether it lasts until the end of the records."),
             SERVICE,
+            string("peer", "The service that the failed calls point to.").orNull(),
             string("route", "The method and the path, if only one route has changed.")
                     .orNull(),
             string("exception", "The type and the message of its exception.").orNull(),

@@ -99,10 +99,12 @@ public final class AnomalyDetector {
     /** Exceptions from files without timestamps. They are counted but excluded from change detection. */
     private final ServiceSignals undatedExceptions = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
 
+    private final HealthyRun healthyRun = new HealthyRun(SERIES_MAX, limitsReached);
     private final ServiceNameResolver serviceNameResolver;
     private final PatternClassifier classifier;
     private long records;
     private long lastAddedMillis;
+    private long lastDatedMillis;
 
     /** Creates a detector that uses the built-in classification rules, and source ids as source names. */
     public AnomalyDetector(PatternLookup patternLookup, Options options) {
@@ -117,12 +119,19 @@ public final class AnomalyDetector {
             UnaryOperator<String> sourceNames) {
         this.classifier = classifier;
         serviceNameResolver = new ServiceNameResolver(sourceNames);
-        signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limitsReached);
+        signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limitsReached).withTraces();
         this.patternLookup = patternLookup;
         this.options = options;
         counts = new TimeBucketCounts(patternLookup, limitsReached);
         sessionDetector = new SessionAnomalyDetector(options.session(), options.sensitivity(), limitsReached);
         outlierDetector = new ValueOutlierDetector(options, limitsReached);
+    }
+
+    /** Adds a record of a healthy run, with which the other records are compared. Call before {@link #add}. */
+    public void addBaseline(Found record) {
+        if (!record.entry().continuation()) {
+            healthyRun.add(record, serviceNameResolver.of(record));
+        }
     }
 
     public void add(Found record) {
@@ -133,6 +142,14 @@ public final class AnomalyDetector {
         records++;
         lastAddedMillis = record.timeMillis();
         String service = serviceNameResolver.of(record);
+        if (!healthyRun.isEmpty()) {
+            // Totals need no timestamps, so an undated record takes the time of the previous dated one.
+            lastDatedMillis =
+                    record.entry().timeNanos() != 0 || lastDatedMillis == 0 ? record.timeMillis() : lastDatedMillis;
+            signals.addAtTime(record, service, lastDatedMillis);
+            counts.add(record);
+            return;
+        }
         // The signals reject a record without a timestamp of its own.
         if (!signals.addIfTimestamped(record, service) && LoggedException.extractOrNull(record.entry()) != null) {
             undatedExceptions.addAtTime(record, service, record.timeMillis());
@@ -154,15 +171,20 @@ public final class AnomalyDetector {
 
     /** @param progress can stop the analysis early, which is reported in {@code limitsReached} */
     public Result analyze(Progress progress) {
-        return analyze(progress, Long.MIN_VALUE);
+        return analyze(progress, Long.MIN_VALUE, /* causesOnly= */ false);
+    }
+
+    /** As {@link #analyze}, but without the findings that do not help to find a cause, such as a lone silence or a shifted mix. */
+    public Result findCauses(Progress progress) {
+        return analyze(progress, Long.MIN_VALUE, /* causesOnly= */ true);
     }
 
     /** Returns the result after an interrupted newest-first scan, whose last source lacks its older counts. */
     Result analyzePartialScan(Progress progress) {
-        return analyze(progress, lastAddedMillis);
+        return analyze(progress, lastAddedMillis, /* causesOnly= */ false);
     }
 
-    private Result analyze(Progress progress, long completeFromMillis) {
+    private Result analyze(Progress progress, long completeFromMillis, boolean causesOnly) {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
@@ -175,7 +197,7 @@ public final class AnomalyDetector {
                 AnomalyTimeWindows.of(counts, options, resolution, completeFromMillis, limitsReached);
         List<AnomalyFinding> findings = signals.services.isEmpty()
                 ? AnomalyDeduplicator.grouped(patternFindings(windows, progress), windows.widthMillis())
-                : findingsWithIncidents(windows, progress);
+                : findingsWithIncidents(windows, progress, causesOnly);
         return new Result(
                 findings.stream().limit(options.limit()).toList(),
                 findings.size(),
@@ -191,9 +213,10 @@ public final class AnomalyDetector {
      * Returns the findings of incidents (groups of concurrent changes across services), then the pattern findings that
      * neither an incident nor routine behavior explains.
      */
-    private List<AnomalyFinding> findingsWithIncidents(AnomalyTimeWindows windows, Progress progress) {
-        ChangeBaseline baseline = new ChangeBaseline(signals, patternLookup, classifier, options);
-        List<LogIncident> incidents = new IncidentDetector(baseline)
+    private List<AnomalyFinding> findingsWithIncidents(
+            AnomalyTimeWindows windows, Progress progress, boolean causesOnly) {
+        ChangeBaseline baseline = new ChangeBaseline(signals, healthyRun, patternLookup, classifier, options);
+        List<LogIncident> incidents = new IncidentDetector(baseline, !causesOnly)
                 .detectIncidents(progress, limitsReached).stream()
                         .filter(incident -> incident.findings().stream().anyMatch(this::isRequestedKind))
                         .toList();
@@ -204,13 +227,17 @@ public final class AnomalyDetector {
         boolean isWarmingUp = baseline.endMillis - baseline.startMillis < WARM_UP_MILLIS
                 && options.sensitivity() != AnomalySensitivity.HIGH
                 && options.kinds().size() == Kind.values().length;
-        List<AnomalyFinding> others = patternFindings(windows, progress).stream()
-                .filter(finding -> !isWarmingUp
-                        || (records >= WARM_UP_RECORDS
-                                && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
-                .filter(finding -> !routineFilter.matches(finding, width)
-                        && incidents.stream().noneMatch(incident -> incident.explains(finding, width)))
-                .toList();
+        List<AnomalyFinding> others = (healthyRun.isEmpty()
+                        ? patternFindings(windows, progress)
+                        : List.<AnomalyFinding>of())
+                .stream()
+                        .filter(finding -> !causesOnly || isNewOrRisingError(finding))
+                        .filter(finding -> !isWarmingUp
+                                || (records >= WARM_UP_RECORDS
+                                        && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
+                        .filter(finding -> !routineFilter.matches(finding, width)
+                                && incidents.stream().noneMatch(incident -> incident.explains(finding, width)))
+                        .toList();
         return Stream.of(
                         incidents.stream()
                                 .flatMap(item -> item.findings().stream().limit(LEADING_FINDINGS)),
@@ -223,6 +250,13 @@ public final class AnomalyDetector {
                         ? item
                         : item.withKind(item.kind().general()))
                 .toList();
+    }
+
+    private static boolean isNewOrRisingError(AnomalyFinding finding) {
+        return finding.concernsErrorPattern()
+                && (finding.kind() == Kind.NEW_PATTERN
+                        || (finding.kind() == Kind.FREQUENCY && finding.observed() > finding.expected()))
+                && !LoggedException.isStackFrame(String.valueOf(finding.template()));
     }
 
     /** Whether the caller asked for the finding's kind, or for the broader kind that includes it. */

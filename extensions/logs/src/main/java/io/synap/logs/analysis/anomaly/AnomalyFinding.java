@@ -43,6 +43,7 @@ public record AnomalyFinding(
      * @param beganMs the start of the incident
      * @param resolutionMs the precision of the finding's start time
      * @param service the name of the application that logged the records, which may come from several sources
+     * @param peer the service that the records report failed calls to, and therefore the suspect; null if unknown
      * @param origin the exception's innermost stack frame outside libraries; null without a stack trace
      * @param evidence an excerpt of the first record; for a silence, of the last record or empty
      * @param precededBy rare records that the service logged just before the change
@@ -53,6 +54,7 @@ public record AnomalyFinding(
             long resolutionMs,
             boolean ongoing,
             String service,
+            @Nullable String peer,
             @Nullable String route,
             @Nullable String exception,
             @Nullable String origin,

@@ -35,6 +35,10 @@ enum CausalRole {
     CLIENT_ERROR(3),
     /** A call to another service has failed. */
     FAILED_CALL(3),
+    /** Traced calls and replies take longer to reach a service. */
+    SLOW_HOPS(3),
+    /** Traced requests skip a message. */
+    MISSING_STEP(2.6),
     SILENT_SERVICE(2.6),
     LATENCY(2.2),
     /** A proxy or a request log reports an upstream failure. */
@@ -69,7 +73,8 @@ enum CausalRole {
                     + " (?:request|response)");
     private static final Pattern FAILED_CALL_WORDS = wholeWordPattern("\\w*time(?:d ?)?out\\w*|fetch"
             + " failed|aborterror|deadline exceeded|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"
-            + " down|circuit|(?:status|code|http|error|returned|answered|responded)\\W{1,3}(?:with )?5\\d\\d");
+            + " down|rpc error|no (?:\\w+ )?(?:servers?|instances?|endpoints?|hosts?)"
+            + "|circuit|(?:status|code|http|error|returned|answered|responded)\\W{1,3}(?:with )?5\\d\\d");
     private static final Pattern DEPRECATION = wholeWordPattern("deprecat\\w+");
 
     /** The ids of the classification rules that indicate a failed call to another service. */

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -55,6 +56,11 @@ final class ChangeBaseline {
     final Collection<ServiceSignals.Service> services;
     final AnomalyDetector.Options options;
     final PatternLookup patternLookup;
+    final TraceSample traces;
+
+    /** Empty unless the user has given one. */
+    final HealthyRun healthyRun;
+
     final SignalTimeline allRecords;
 
     /** The records below WARN of all services, without failed requests. They measure normal traffic. */
@@ -71,12 +77,15 @@ final class ChangeBaseline {
     /** @param signals must contain at least one record */
     ChangeBaseline(
             ServiceSignals signals,
+            HealthyRun healthyRun,
             PatternLookup patternLookup,
             PatternClassifier classifier,
             AnomalyDetector.Options options) {
         this.patternLookup = patternLookup;
         this.classifier = classifier;
         this.options = options;
+        this.healthyRun = healthyRun;
+        traces = signals.traces;
         services = signals.services.values();
         allRecords = mergeTimelinesOfAllServices(Signal.ALL);
         routineRecords = mergeTimelinesOfAllServices(Signal.ROUTINE);
@@ -163,6 +172,24 @@ final class ChangeBaseline {
         return restart != null && toMillis <= restart.getValue();
     }
 
+    /**
+     * Returns the records that no restart explains. A restart explains its own shutdown and failed client calls, but
+     * other failures may be why it did not succeed.
+     */
+    SignalTimeline recordsNotExplainedByRestart(ServiceSignals.Service service, SignalSeries series) {
+        CausalRole role = role(series);
+        if (role == CausalRole.STOP) {
+            SignalTimeline starts = timelineOfMessagesWithRole(service, CausalRole.START);
+            return new SignalTimeline(series.timeline().buckets.stream()
+                    .filter(bucket -> starts.countBetween(bucket.first(), bucket.last() + RESTART_MILLIS_MAX) == 0));
+        }
+        boolean isExplainedByRestart = role == CausalRole.FAILED_CALL
+                || role == CausalRole.RELAYED_FAILURE
+                || role == CausalRole.ROUTINE
+                || role == CausalRole.WARNING;
+        return isExplainedByRestart ? withoutRestarts(series.timeline()) : series.timeline();
+    }
+
     SignalTimeline withoutRestarts(SignalTimeline events) {
         return new SignalTimeline(
                 events.buckets.stream().filter(bucket -> !isWithinRestart(bucket.first(), bucket.last())));
@@ -175,15 +202,20 @@ final class ChangeBaseline {
      * @param fromMillis the start of the baseline period
      * @param traffic the series relative to which the events must rise
      * @param isShare whether the events are a subset of the traffic, such as failed requests
+     * @param hasImpact selects the rises that are reported however often they recur
      */
     List<Rise> findSignificantRises(
-            SignalTimeline events, long fromMillis, List<SignalTimeline> traffic, boolean isShare) {
+            SignalTimeline events,
+            long fromMillis,
+            List<SignalTimeline> traffic,
+            boolean isShare,
+            Predicate<Rise> hasImpact) {
         List<Rise> detected = new ArrayList<>();
         List<SignalTimeline> steadyTraffic = restartEndsByStart.isEmpty() || !isShare
                 ? traffic
                 : traffic.stream().map(this::withoutRestarts).toList();
         for (Rise rise : new RateRiseScan(withoutRestarts(events), fromMillis, steadyTraffic, isShare)
-                .findRises(significanceThreshold())) {
+                .findRises(significanceThreshold(), hasImpact)) {
             boolean isSustained = rise.millis() >= RateRiseScan.SUSTAINED_MILLIS
                     && rise.events().bursts() >= BURSTS_MIN;
             if (rise.evidence() >= significanceThreshold()

@@ -38,6 +38,9 @@ final class ErrorChangeDetector {
     /** The number of routine records after which an error that ends a file is significant. */
     private static final int ROUTINE_RECORDS_MIN = 100;
 
+    /** The fewest routine records whose loss is noticeable. */
+    private static final int IMPACT_RECORDS_MIN = 10;
+
     /** A message that recurs within this interval can coincide with an incident by chance. */
     private static final double STEADY_PAUSE_MILLIS_MAX = 300_000;
 
@@ -66,7 +69,7 @@ final class ErrorChangeDetector {
                 changes.addAll(detectMessageChanges(series, role));
             } else {
                 // If a harmless message makes up half of the ERROR records, the total error rate is not tested.
-                hasMostlyBenignErrors |= isError(series)
+                hasMostlyBenignErrors |= series.isError()
                         && 2 * series.total.count()
                                 >= service.timeline(Signal.ERRORS, "").count();
             }
@@ -74,9 +77,13 @@ final class ErrorChangeDetector {
         // Also test the total error rate, because each individual error may be too rare.
         for (SignalSeries errors : hasMostlyBenignErrors ? List.<SignalSeries>of() : service.seriesOf(Signal.ERRORS)) {
             for (Rise rise : baseline.findSignificantRises(
-                    errors.timeline(), baselineStartMillis, traffic, /* isShare= */ false)) {
+                    errors.timeline(),
+                    baselineStartMillis,
+                    traffic,
+                    /* isShare= */ false,
+                    found -> hasImpact(errors, CausalRole.ERROR, found))) {
                 SignalChange change = newChange(errors, CausalRole.RELAYED_FAILURE, rise);
-                if (changes.stream().noneMatch(other -> isError(other.series) && other.overlaps(change))) {
+                if (changes.stream().noneMatch(other -> other.series.isError() && other.overlaps(change))) {
                     changes.add(change);
                 }
             }
@@ -84,16 +91,27 @@ final class ErrorChangeDetector {
         return changes;
     }
 
-    private static boolean isError(SignalSeries series) {
-        return series.level.compareTo(LogEntryLevel.ERROR) >= 0;
+    /**
+     * Whether errors take the place of half of the routine records, or failures of a known kind are half as many as those.
+     * A noisy job does neither.
+     */
+    private boolean hasImpact(SignalSeries series, CausalRole role, Rise rise) {
+        SignalTimeline own = service.timeline(Signal.ROUTINE, "");
+        SignalTimeline routine = own.count() >= ROUTINE_RECORDS_MIN ? own : baseline.routineRecords;
+        double usual = routine.countBetween(rise.from() - rise.millis(), rise.from());
+        return series.isError()
+                && usual >= IMPACT_RECORDS_MIN
+                && (routine.countBetween(rise.from(), rise.to()) < usual / 2
+                        || (role != CausalRole.ERROR && (double) rise.events().count() >= usual / 2));
     }
 
     private List<SignalChange> detectMessageChanges(SignalSeries series, CausalRole role) {
         SignalTimeline events = series.timeline();
         List<SignalChange> changes = new ArrayList<>();
-        for (Rise rise : baseline.findSignificantRises(events, baselineStartMillis, traffic, /* isShare= */ false)) {
+        for (Rise rise : baseline.findSignificantRises(
+                events, baselineStartMillis, traffic, /* isShare= */ false, found -> hasImpact(series, role, found))) {
             SignalChange change = newChange(series, role, rise);
-            change.startsIncident = isError(series) || role == CausalRole.FATAL_FAULT || baseline.isLongLasting(rise);
+            change.startsIncident = series.isError() || role == CausalRole.FATAL_FAULT || baseline.isLongLasting(rise);
             // In a bursty log, another burst of an INFO message is not significant.
             if (series.level != LogEntryLevel.INFO || baseline.isLogSteadyAround(rise)) {
                 changes.add(change);
@@ -127,7 +145,7 @@ final class ErrorChangeDetector {
             return series.level != LogEntryLevel.INFO;
         }
         // A single short burst counts only if it is large or ends the file, and the log was steadily active around it.
-        if (isError(series) && events.last() - events.first() < RateRiseScan.SUSTAINED_MILLIS) {
+        if (series.isError() && events.last() - events.first() < RateRiseScan.SUSTAINED_MILLIS) {
             return (events.count() >= LARGE_BURST_RECORDS_MIN || isFatalAtEndOfUpload(series))
                     && baseline.isLogSteadyAround(new Rise(events, 0, 0));
         }
@@ -150,11 +168,11 @@ final class ErrorChangeDetector {
         // ERROR need stronger evidence.
         return events.last() - events.first() >= 2 * RateRiseScan.SUSTAINED_MILLIS
                 && baseline.isOngoing(events)
-                && (events.isPeriodic(isError(series) ? 2 : 3)
+                && (events.isPeriodic(series.isError() ? 2 : 3)
                         || (events.bursts() >= 3
                                 && lateShare <= LATE_SHARE_MAX
                                 && lateStartProbability
-                                        <= baseline.options.sensitivity().rareShareMax / (isError(series) ? 2 : 20)));
+                                        <= baseline.options.sensitivity().rareShareMax / (series.isError() ? 2 : 20)));
     }
 
     /**
@@ -182,7 +200,7 @@ final class ErrorChangeDetector {
                 continue;
             }
             SignalTimeline events = baseline.withoutRestarts(series.timeline());
-            SignalTimeline nearOnset = recordsNotExplainedByRestart(series, role)
+            SignalTimeline nearOnset = baseline.recordsNotExplainedByRestart(service, series)
                     .slice(
                             from,
                             role == CausalRole.STOP || role == CausalRole.RECONFIGURATION
@@ -231,25 +249,6 @@ final class ErrorChangeDetector {
     }
 
     /**
-     * Returns the records that no restart explains. A restart explains its own shutdown and failed client calls, but
-     * other failures may be why it did not succeed.
-     */
-    private SignalTimeline recordsNotExplainedByRestart(SignalSeries series, CausalRole role) {
-        if (role == CausalRole.STOP) {
-            SignalTimeline starts = baseline.timelineOfMessagesWithRole(service, CausalRole.START);
-            return new SignalTimeline(series.timeline().buckets.stream()
-                    .filter(bucket ->
-                            starts.countBetween(bucket.first(), bucket.last() + ChangeBaseline.RESTART_MILLIS_MAX)
-                                    == 0));
-        }
-        boolean isExplainedByRestart = role == CausalRole.FAILED_CALL
-                || role == CausalRole.RELAYED_FAILURE
-                || role == CausalRole.ROUTINE
-                || role == CausalRole.WARNING;
-        return isExplainedByRestart ? baseline.withoutRestarts(series.timeline()) : series.timeline();
-    }
-
-    /**
      * Builds the change for a rise, with its kind, score and explanation. The score is 1 up to the significance
      * threshold, and grows with the square root of the log-likelihood ratio.
      */
@@ -270,16 +269,7 @@ final class ErrorChangeDetector {
                 (double) change.records,
                 rise.expected(),
                 threshold);
-        String subject = kind == Kind.ERROR_RATE
-                ? "an error"
-                : series.exception != null
-                        ? "this exception"
-                        : role == CausalRole.START ? "this start message" : "this message";
-        change.explanation = service.name + " logged " + subject
-                + (change.records == 1
-                        ? " once"
-                        : " " + change.records + " times"
-                                + (rise.millis() > 1000 ? " in " + change.formatDuration() : ""))
+        change.explanation = change.describeCount()
                 + (kind == Kind.NEW_PATTERN
                         ? ", and never before."
                         : rise.expected() == 0

@@ -129,12 +129,12 @@ public final class LiveIncidentMonitor {
             // Incident detection uses only the sensitivity and the time range. The other options are placeholders.
             AnomalyDetector.Options options = new AnomalyDetector.Options(
                     sensitivity, EnumSet.allOf(Kind.class), 0, "", ZoneOffset.UTC, now - 2 * HOUR_MILLIS, now, 0);
-            ChangeBaseline baseline =
-                    new ChangeBaseline(signals, patternLookup, PatternClassifier.of(store, rooms.project()), options);
+            ChangeBaseline baseline = new ChangeBaseline(
+                    signals, HealthyRun.none(), patternLookup, PatternClassifier.of(store, rooms.project()), options);
             RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
             Set<String> limits = new HashSet<>();
-            List<LogIncident> incidents =
-                    new IncidentDetector(baseline).detectIncidents(Progress.within(STEP_TIME_MAX), limits);
+            List<LogIncident> incidents = new IncidentDetector(baseline, /* reportsLoneSilences= */ true)
+                    .detectIncidents(Progress.within(STEP_TIME_MAX), limits);
             return new Result(
                     incidents,
                     others.stream()

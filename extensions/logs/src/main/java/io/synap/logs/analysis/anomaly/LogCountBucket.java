@@ -31,7 +31,7 @@ final class LogCountBucket {
         add(records, first, last, "", 0);
     }
 
-    private void add(long records, long first, long last, String exampleBatch, int exampleIndex) {
+    void add(long records, long first, long last, String exampleBatch, int exampleIndex) {
         count += records;
         lastMillis = Math.max(lastMillis, last);
         // The earliest record is the example. Ties are broken by record id, so that the result does not depend on input

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -22,7 +23,10 @@ final class RateRiseScan {
 
     static final long BASELINE_MILLIS_MIN = 30_000;
 
-    private static final int INTERVALS_MAX = 12;
+    private static final int INTERVALS_MAX = 50;
+
+    /** A pause of this length separates two outages. */
+    private static final long RECOVERY_MILLIS_MIN = 300_000;
 
     /**
      * The margin below the evidence threshold within which an interval joins a rise. Weaker intervals stay in the
@@ -112,8 +116,8 @@ final class RateRiseScan {
         }
     }
 
-    /** Returns the rises in chronological order, excluding recurring ones. Call only once. */
-    List<Rise> findRises(double evidenceMin) {
+    /** Returns the rises in chronological order, excluding recurring ones without impact. Call only once. */
+    List<Rise> findRises(double evidenceMin, Predicate<Rise> hasImpact) {
         List<Interval> intervals = new ArrayList<>();
         for (Interval best = findBestInterval();
                 best.evidence >= evidenceMin - JOIN_EVIDENCE_MARGIN && intervals.size() < INTERVALS_MAX;
@@ -137,17 +141,34 @@ final class RateRiseScan {
         // baseline.
         resetBaseline();
         List<Rise> rises = new ArrayList<>();
-        for (Interval interval : joined) {
+        for (Interval interval : joined.stream()
+                .flatMap(each -> splitIntoOutages(each, hasImpact).stream())
+                .toList()) {
             rises.add(toRise(interval));
             if (evidence(interval.first, interval.last) >= evidenceMin) {
                 excludeFromBaseline(interval);
             }
         }
         return rises.stream()
-                .filter(rise -> !recursSinceLogStart(rise, rises)
-                        && isDenserThanEarlierEvents(rise)
-                        && exceedsEarlierPeaks(rise, baselineEvents))
+                .filter(rise -> hasImpact.test(rise)
+                        || (!recursSinceLogStart(rise, rises)
+                                && isDenserThanEarlierEvents(rise)
+                                && exceedsEarlierPeaks(rise, baselineEvents)))
                 .toList();
+    }
+
+    /** Splits an interval at its long pauses if each part has impact, because the scan takes a series of outages for one. */
+    private List<Interval> splitIntoOutages(Interval interval, Predicate<Rise> hasImpact) {
+        List<Interval> parts = new ArrayList<>();
+        for (int first = interval.first, last = first; last <= interval.last; last++) {
+            if (last == interval.last || exposureAtStart[0][last + 1] - exposureAtEnd[0][last] >= RECOVERY_MILLIS_MIN) {
+                parts.add(new Interval(first, last, 0));
+                first = last + 1;
+            }
+        }
+        return parts.stream().allMatch(part -> millis(part) >= SUSTAINED_MILLIS && hasImpact.test(toRise(part)))
+                ? parts
+                : List.of(interval);
     }
 
     private double millis(Interval interval) {
@@ -217,7 +238,7 @@ final class RateRiseScan {
      * Compares separate Poisson rates for baseline and interval with one pooled rate. {@code surprise} is the
      * log-likelihood ratio of one count against its mean. Returns 0 for a rise below FACTOR_MIN.
      */
-    private static double logLikelihoodRatio(double baselineCount, double count, double exposureRatio) {
+    static double logLikelihoodRatio(double baselineCount, double count, double exposureRatio) {
         if (exposureRatio <= 0 || count < RISE_FACTOR_MIN * baselineCount * exposureRatio) {
             return 0;
         }

@@ -32,7 +32,7 @@ final class RequestChangeDetector {
     private static final double AFFECTED_SHARE_MIN = 0.2;
 
     /** Smaller slowdowns can come from a busy machine, so they need further evidence, such as a long duration. */
-    private static final double NOTICEABLE_MILLIS = 200;
+    static final double NOTICEABLE_MILLIS = 200;
 
     private static final long LASTING_MILLIS = 300_000;
 
@@ -70,7 +70,11 @@ final class RequestChangeDetector {
             if (requests.count() > 0) {
                 baseline
                         .findSignificantRises(
-                                series.timeline(), requests.first(), List.of(requests), /* isShare= */ true)
+                                series.timeline(),
+                                requests.first(),
+                                List.of(requests),
+                                /* isShare= */ true,
+                                rise -> statusClass == 5 && displacesSuccesses(rise, requests))
                         .stream()
                         .filter(candidate -> statusClass == 5
                                 || (baseline.isLongLasting(candidate) && displacesSuccesses(candidate, requests)))
@@ -184,7 +188,7 @@ final class RequestChangeDetector {
                 : " Most affected: " + routes.stream().limit(3).collect(Collectors.joining(", ")) + ".";
     }
 
-    private static String formatPercent(double share) {
+    static String formatPercent(double share) {
         return AnomalyTextFormat.number(share < 0.1 ? 100 * share : Math.rint(100 * share)) + " %";
     }
 
@@ -237,7 +241,7 @@ final class RequestChangeDetector {
             List<SignalSeries> slow = bands.subList(i, bands.size());
             SignalSeries.Key key = slow.getFirst().key;
             for (Rise rise : baseline.findSignificantRises(
-                    SignalSeries.union(slow), all.first(), List.of(all), /* isShare= */ true)) {
+                    SignalSeries.union(slow), all.first(), List.of(all), /* isShare= */ true, _ -> false)) {
                 double baselineMedian = approximateMedian(bands, Long.MIN_VALUE, rise.from());
                 double slowMedian = approximateMedian(slow, rise.from(), rise.to());
                 double share = Math.min(
@@ -282,8 +286,9 @@ final class RequestChangeDetector {
     }
 
     /** Approximates the median in a time range by the mean of the histogram band that contains it. */
-    private static double approximateMedian(List<SignalSeries> bands, long fromMillis, long toMillis) {
+    static double approximateMedian(List<SignalSeries> bands, long fromMillis, long toMillis) {
         List<SignalTimeline> parts = bands.stream()
+                .sorted(Comparator.comparingInt(band -> band.key.code()))
                 .map(candidate -> candidate.timeline().slice(fromMillis, toMillis))
                 .toList();
         long remaining = parts.stream().mapToLong(SignalTimeline::count).sum() / 2;

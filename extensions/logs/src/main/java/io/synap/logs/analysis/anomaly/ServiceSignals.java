@@ -11,6 +11,7 @@ import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.UploadedFileIds;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,6 +48,11 @@ final class ServiceSignals {
     private static final int BYTES_PER_SERIES = 2500;
 
     private static final int ROUTES_MAX = 60;
+
+    /** A dying process logs for at most this long after the error. */
+    private static final long LAST_WORDS_MILLIS = 1000;
+
+    private static final int LAST_WORDS_RECORDS_MAX = 3;
 
     /**
      * The number of distinct error texts per pattern or exception that get their own series. Further texts share one.
@@ -96,6 +102,25 @@ final class ServiceSignals {
                     .toList();
         }
 
+        /** Returns the number of records of a service-wide signal in these services. */
+        static double count(Collection<Service> services, Signal signal) {
+            return (double) services.stream()
+                    .flatMap(service -> Stream.ofNullable(service.series.get(SignalSeries.Key.of(signal, ""))))
+                    .mapToLong(series -> series.total.count())
+                    .sum();
+        }
+
+        /** Whether the message occurs only when the service stops logging: at its end, and before pauses such as restarts. */
+        boolean endsWith(SignalSeries message) {
+            SignalTimeline routine = timeline(Signal.ROUTINE, "");
+            return message.total.count() <= LAST_WORDS_RECORDS_MAX
+                    && lastMillis - message.total.last() <= LAST_WORDS_MILLIS
+                    && message.timeline().buckets.stream()
+                            .allMatch(bucket -> routine.countBetween(
+                                            bucket.last() + LAST_WORDS_MILLIS, bucket.last() + 3 * LAST_WORDS_MILLIS)
+                                    == 0);
+        }
+
         SignalTimeline timeline(Signal signal, String route) {
             SignalSeries matchingSeries = series.get(SignalSeries.Key.of(signal, route));
             return matchingSeries == null ? new SignalTimeline(Stream.empty()) : matchingSeries.timeline();
@@ -103,6 +128,9 @@ final class ServiceSignals {
     }
 
     final Map<String, Service> services = new TreeMap<>();
+
+    /** Empty without {@link #withTraces}. */
+    final TraceSample traces = new TraceSample();
 
     private final DurationExtractor durationExtractor = new DurationExtractor();
 
@@ -118,6 +146,7 @@ final class ServiceSignals {
     private long examinedFromMillis;
 
     private int bucketsMax = BUCKETS_MAX;
+    private boolean samplesTraces;
     private int seriesCount;
     private long bucketBytes;
 
@@ -126,6 +155,12 @@ final class ServiceSignals {
         this.seriesMax = seriesMax;
         this.examinedFromMillis = examinedFromMillis;
         this.limitsReached = limitsReached;
+    }
+
+    /** Also samples traces, which do not expire and therefore do not suit a sliding window. */
+    ServiceSignals withTraces() {
+        samplesTraces = true;
+        return this;
     }
 
     /** Adds a record. Skips an uploaded record that has no timestamp, and returns false for it. */
@@ -175,7 +210,7 @@ final class ServiceSignals {
         if (request == null || observation.exception != null || (isProblem && request.hasOwnMessage())) {
             boolean isSlow =
                     durationsByName.values().stream().anyMatch(duration -> duration >= EXCERPT_DURATION_MILLIS_MIN);
-            addToSeries(service, registerMessageKey(service, observation), observation, 0, isProblem || isSlow);
+            addMessage(service, observation, isProblem || isSlow);
         }
         for (String route : request == null ? List.of("") : registerRoute(service, request)) {
             if (request != null) {
@@ -206,6 +241,21 @@ final class ServiceSignals {
                         value,
                         value >= EXCERPT_DURATION_MILLIS_MIN);
             });
+        }
+    }
+
+    private void addMessage(Service service, Observation observation, boolean keepsExcerpt) {
+        // A frame that was logged as a record of its own says nothing about what failed.
+        if ((keepsExcerpt || observation.record.entry().level() == LogEntryLevel.UNKNOWN)
+                && observation.exception == null
+                && LoggedException.isStackFrame(observation.record.entry().message())) {
+            return;
+        }
+        SignalSeries.Key key = registerMessageKey(service, observation);
+        addToSeries(service, key, observation, 0, keepsExcerpt);
+        SignalSeries series = samplesTraces ? service.series.get(key) : null;
+        if (series != null) {
+            traces.add(observation.record, service, series);
         }
     }
 

@@ -11,6 +11,7 @@ import io.synap.logs.parse.LogEntryLevel;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** A detected change of one signal, before it is assigned to an incident. Confined to one thread. */
 final class SignalChange {
@@ -37,6 +38,12 @@ final class SignalChange {
     /** False if the change is too weak to start an incident and can only join one. */
     boolean startsIncident = true;
 
+    /** Whether other services log this message about as often in the healthy run. */
+    boolean isBackground;
+
+    /** The service that a failed call went to, if it is known. */
+    PeerResolver.@Nullable Peer peer;
+
     final SortedSet<String> patternIds;
 
     SignalChange(
@@ -62,6 +69,51 @@ final class SignalChange {
 
     boolean overlaps(SignalChange other) {
         return fromMillis < other.toMillis && other.fromMillis < toMillis;
+    }
+
+    static long latestEndMillis(List<SignalChange> changes) {
+        return changes.stream().mapToLong(change -> change.toMillis).max().orElseThrow();
+    }
+
+    /** Returns the latest plausible start. A silence or a rise of a steady signal can appear to begin before its cause. */
+    long latestPlausibleStartMillis() {
+        return fromMillis + (kind == Kind.SILENCE && !isPeriodic ? (long) pauseMillis : resolutionMillis());
+    }
+
+    boolean isFailureMessage() {
+        return (kind == Kind.NEW_PATTERN || kind == Kind.FREQUENCY) && role.isFailure();
+    }
+
+    /** Whether this is the complete silence of a service that handles requests. */
+    boolean isSilentServer() {
+        return role == CausalRole.SILENT_SERVICE
+                && service.series.containsKey(SignalSeries.Key.of(Signal.REQUESTS, ""));
+    }
+
+    /** Whether this is an error of which the service seems to have died. */
+    boolean endsLog() {
+        return isFailureMessage() && !isBackground && (series.isError() || role.isCrash()) && service.endsWith(series);
+    }
+
+    boolean isCallTo(SignalChange other) {
+        return peer != null && peer.name().equals(other.service.name) && other.role != CausalRole.MISSING_MESSAGE;
+    }
+
+    boolean explainsFailedCalls() {
+        return endsLog() || (startsIncident && isFailureMessage());
+    }
+
+    /** Returns the start of a sentence, such as "shop logged this exception 3 times in 5 s". */
+    String describeCount() {
+        String subject = kind == Kind.ERROR_RATE
+                ? "an error"
+                : series.exception != null
+                        ? "this exception"
+                        : role == CausalRole.START ? "this start message" : "this message";
+        return service.name + " logged " + subject
+                + (records == 1
+                        ? " once"
+                        : " " + records + " times" + (toMillis - fromMillis > 1000 ? " in " + formatDuration() : ""));
     }
 
     /** Returns the precision of the start time. A bucket's first record may still belong to the baseline. */
@@ -99,7 +151,10 @@ final class SignalChange {
                 RobustStatistics.round(measure.observed()),
                 RobustStatistics.round(measure.expected()),
                 RobustStatistics.round(measure.threshold()),
-                explanation,
+                peer == null
+                        ? explanation
+                        : explanation + " The failed calls point to " + peer.name()
+                                + (peer.isDown() ? ", which seems to be down." : "."),
                 example.records.recordId(),
                 level.text(),
                 pattern,
@@ -123,6 +178,7 @@ final class SignalChange {
                         resolutionMillis(),
                         isOngoing,
                         service.name,
+                        peer == null ? null : peer.name(),
                         route.isEmpty() ? null : route,
                         exception == null ? null : exception.headline(),
                         exception == null || exception.origin().isEmpty() ? null : exception.origin(),

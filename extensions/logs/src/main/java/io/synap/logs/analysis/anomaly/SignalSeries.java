@@ -208,6 +208,15 @@ final class SignalSeries {
         return Stream.concat(history.buckets.values().stream(), examined.buckets.values().stream());
     }
 
+    boolean isError() {
+        return level.compareTo(LogEntryLevel.ERROR) >= 0;
+    }
+
+    /** The earliest record's message, with both ends of its exception chain. */
+    String text() {
+        return exception == null ? message : message + " " + exception.chainStart() + " " + exception.headline();
+    }
+
     long bucketWidthMillis() {
         return examined.bucketWidthMillis;
     }

@@ -75,7 +75,7 @@ public final class AnalysisReportBuilder {
 
     /** Adds a record of a healthy run, which the report does not count. Call before {@link #add}. */
     public void addBaseline(Found record) {
-        anomalyDetector.add(record);
+        anomalyDetector.addBaseline(record);
     }
 
     public void add(Found record) {
@@ -110,7 +110,7 @@ public final class AnalysisReportBuilder {
     LogAnalysisAttempt.Result runDetectorsAndBuild(double completion, @Nullable String partialReason) {
         List<LogRecordCounter.PatternCounts> patterns = counter.patterns(patternLookup);
         BottleneckDetector.Result bottleneckResult = bottleneckDetector.result(Integer.MAX_VALUE);
-        AnomalyDetector.Result anomalyResult = anomalyDetector.analyze(Progress.within(DETECTION_TIMEOUT));
+        AnomalyDetector.Result anomalyResult = anomalyDetector.findCauses(Progress.within(DETECTION_TIMEOUT));
         CorrelationDetector.Result correlationResult =
                 correlationDetector.detectCorrelations(Progress.within(DETECTION_TIMEOUT));
         List<String> limits = new ArrayList<>(warningsAndOmissions(bottleneckResult));

@@ -87,6 +87,10 @@ public record LoggedException(String type, String message, String origin, String
     private static final Pattern RELEASE_SPECIFIC_FRAME_PARTS = Pattern.compile(
             "[^\\s(\"/]*+/|\"|, line \\d++,?|:(?:line )?\\d++|\\(\\d++\\).*| \\+0x.*| ~?\\[.*|\\$\\d++");
 
+    /** Matches the start of a frame or traceback heading whose indentation may be lost. */
+    private static final Pattern DETACHED_FRAME =
+            Pattern.compile("\\s*+(?:at [\\w.$/<>]++ ?\\(|File \"[^\"]++\", line |Traceback \\(most recent)");
+
     private static final Pattern WORD = Pattern.compile("(?<!\\S)\\p{L}{2,20}+(?=[:,.]?(?:\\s|$))");
     private static final int SIGNATURE_WORDS_MAX = 8;
     private static final int LINES_MAX = 500;
@@ -124,6 +128,11 @@ public record LoggedException(String type, String message, String origin, String
                         TextTruncation.truncate(type, NAME_CHARS_MAX),
                         truncatedFirstLine(message),
                         fromTrace == null ? "" : fromTrace.origin);
+    }
+
+    /** Whether a message is only a line of a stack trace. */
+    public static boolean isStackFrame(String message) {
+        return DETACHED_FRAME.matcher(message).lookingAt();
     }
 
     /** The lines after the first, unquoted if they continue a quoted logfmt value. */

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.DoubleFunction;
 
 /** The log files of several services, which pass the real parser and miner. Times are seconds from {@link SyntheticLog#START}. */
@@ -58,13 +59,26 @@ final class ServiceLogs {
     }
 
     List<AnomalyFinding> findings() {
+        return findings(lines());
+    }
+
+    /** The findings of an analysis. The healthy run may be empty. */
+    List<AnomalyFinding> causes(ServiceLogs healthy) {
+        return detector(healthy.lines(), lines()).findCauses(_ -> true).findings();
+    }
+
+    private Map<String, List<String>> lines() {
         Map<String, List<String>> lines = new TreeMap<>();
         files.forEach((name, entries) ->
                 lines.put(name, entries.stream().sorted().flatMap(String::lines).toList()));
-        return findings(lines);
+        return lines;
     }
 
     static List<AnomalyFinding> findings(Map<String, List<String>> files) {
+        return detector(Map.of(), files).analyze(_ -> true).findings();
+    }
+
+    static AnomalyDetector detector(Map<String, List<String>> healthy, Map<String, List<String>> files) {
         Map<String, String> names = new HashMap<>();
         AnomalyDetector detector = new AnomalyDetector(
                 SyntheticLog.UNKNOWN,
@@ -72,6 +86,13 @@ final class ServiceLogs {
                 PatternClassifier.BUILT_IN,
                 id -> names.getOrDefault(id, id));
         PatternMiner miner = new PatternMiner(8 << 20, _ -> {});
+        feed(healthy, names, miner, detector::addBaseline);
+        feed(files, names, miner, detector::add);
+        return detector;
+    }
+
+    private static void feed(
+            Map<String, List<String>> files, Map<String, String> names, PatternMiner miner, Consumer<Found> sink) {
         long now = SyntheticLog.START + 304 * SyntheticLog.DAY;
         files.forEach((name, lines) -> {
             String id = "file-%016x".formatted(names.size());
@@ -83,10 +104,9 @@ final class ServiceLogs {
             for (int i = 0; i < entries.size(); i++) {
                 ParsedLogEntry entry = times.apply(entries.get(i));
                 LogPattern pattern = miner.add(entry.message(), 0);
-                detector.add(new Found(
+                sink.accept(new Found(
                         "shop", id, i, now, id, pattern.id(), new LogRecord(entry, pattern.id(), pattern.template())));
             }
         });
-        return detector.analyze(_ -> true).findings();
     }
 }
