@@ -30,6 +30,8 @@ final class LogEntryBuilder {
     long doubtfulTimeNanos;
 
     boolean hasExactTime;
+    /** Whether JSON or logfmt after the header has named the level. */
+    boolean hasInnerLevel;
     /** Whether the order of day, month and year is a guess. */
     boolean hasAmbiguousDate;
     /** Whether the time as written contradicts the neighbouring entries. */

@@ -285,6 +285,7 @@ final class LogFormatDetector {
     private void readLearnedHeader(int lineStartKey, LogEntryBuilder entryBuilder) {
         int lengthBeforeParsing = entryBuilder.message.length();
         prefixLearner.parseAndStripHeader(lineStartKey, columns, entryBuilder);
+        LogEntryLevel headerLevel = entryBuilder.level;
         if (entryBuilder.message.length() < lengthBeforeParsing && !readJsonOrLogfmt(entryBuilder)) {
             // zap appends its fields after a tab.
             int tab = entryBuilder.message.indexOf("\t{");
@@ -294,6 +295,7 @@ final class LogFormatDetector {
                 entryBuilder.message = entryBuilder.message.substring(0, tab);
             }
         }
+        entryBuilder.hasInnerLevel = entryBuilder.level != headerLevel;
     }
 
     private boolean readJsonOrLogfmt(LogEntryBuilder entryBuilder) {

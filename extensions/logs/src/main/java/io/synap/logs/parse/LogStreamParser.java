@@ -16,7 +16,7 @@ public final class LogStreamParser {
     /** The format of the rest of an entry that was parsed in an earlier call, or that another entry has interrupted. */
     public static final String CONTINUATION = "continuation";
 
-    private static final int FIXED_HEAP_BYTES = 2_000;
+    private static final int FIXED_HEAP_BYTES = 2_400;
     private static final int CONTAINERS_MAX = 64;
 
     /** The number of first lines that are searched for a date whose order must be inferred. */
@@ -193,14 +193,14 @@ public final class LogStreamParser {
             if (!each.isContinuation) {
                 each.output.finish(each.entryBuilder);
                 each.entryBuilder.hasAmbiguousDate |= timestampParser.takeGuessedDate();
-                if (hasHeaderWithoutLevel(each)) {
-                    each.output.levels.learn(firstLineOf(each, lines));
+                if (needsLevelColumn(each)) {
+                    each.output.levels.learn(firstLineOf(each, lines), each.entryBuilder.level);
                 }
             }
         }
         for (EntryStart each : entryStarts) {
-            if (hasHeaderWithoutLevel(each)) {
-                each.entryBuilder.level = each.output.levels.levelAtLearnedPosition(firstLineOf(each, lines));
+            if (needsLevelColumn(each)) {
+                each.entryBuilder.level = each.output.levels.levelOf(firstLineOf(each, lines), each.entryBuilder.level);
             }
             // Whole entries of one stream can come from many senders, each with its own clock.
             if (!each.isContinuation && !each.isWhole) {
@@ -237,8 +237,9 @@ public final class LogStreamParser {
         return entry.timeNanos != 0 && (entry.shape == 0 || entry.timeNanos != entry.wrapperTimeNanos);
     }
 
-    private static boolean hasHeaderWithoutLevel(EntryStart entry) {
-        return entry.entryBuilder.level == LogEntryLevel.UNKNOWN
+    private static boolean needsLevelColumn(EntryStart entry) {
+        return (entry.entryBuilder.level == LogEntryLevel.UNKNOWN || !entry.entryBuilder.unknownLine.isEmpty())
+                && !entry.entryBuilder.hasInnerLevel
                 && !entry.isContinuation
                 && !entry.entryBuilder.hasNoHeader;
     }

@@ -1,6 +1,5 @@
 package io.synap.logs.parse;
 
-import io.synap.logs.parse.LogHeaderSearch.LevelPositionLearner;
 import io.synap.logs.parse.PrefixedTraceDetector.Match;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +14,7 @@ final class ProgramOutput {
     final StreamStructure structure = new StreamStructure();
     final PrefixedTraceDetector prefixedTraces = new PrefixedTraceDetector();
     final MultilineDetector multilineDetector = new MultilineDetector();
-    final LevelPositionLearner levels = new LevelPositionLearner();
+    final LevelColumnLearner levels = new LevelColumnLearner();
     final LogFormatDetector formats;
     /** The fields that a continuation inherits. */
     final LogEntryBuilder last = new LogEntryBuilder("");
@@ -145,8 +144,8 @@ final class ProgramOutput {
     /** Completes an entry, after header layouts have been learned from the whole batch. */
     void finish(LogEntryBuilder entryBuilder) {
         formats.finish(entryBuilder);
-        rememberLastEntry(entryBuilder);
         structure.learn(entryBuilder);
+        rememberLastEntry(entryBuilder);
     }
 
     void endBatch(long nowMillis) {

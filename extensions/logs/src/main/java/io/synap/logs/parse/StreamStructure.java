@@ -29,6 +29,8 @@ final class StreamStructure {
 
     private static final long ZONE_NANOS_MAX = 14 * 4 * ZONE_STEP_NANOS;
 
+    private static final long DAY_NANOS = 24 * 4 * ZONE_STEP_NANOS;
+
     private int entriesWithHeader;
     private int entriesWithoutHeader;
     /** The Boyer-Moore majority vote candidate for the shape. */
@@ -41,6 +43,8 @@ final class StreamStructure {
 
     /** The time of the last regular entry; 0 if there is none. */
     private long lastNanos;
+    /** The last correction of another logger's time; 0 if there was none. */
+    private long shiftNanos;
 
     private boolean hasRegularEntryInBatch;
     /** The irregular entries of this batch since the last regular one. */
@@ -134,13 +138,19 @@ final class StreamStructure {
         hasRegularEntryInBatch = true;
     }
 
-    /** Corrects the last entries, which have no later neighbour. The receive time can confirm them instead. */
+    /**
+     * Corrects the last entries, which have no later neighbour. The program may have paused before them, so a later
+     * time is plausible for hours, and the receive time always is.
+     */
     void endBatch(long nowNanos) {
-        if (hasRegularEntryInBatch && isSorted() && hasLevelColumn() && pending.size() <= TRAILING_ENTRIES_MAX) {
-            for (LogEntryBuilder each : pending) {
-                if (mayBeText(each) && Math.abs(each.timeNanos - nowNanos) > SKEW_NANOS) {
-                    reconcile(each, lastNanos);
-                }
+        boolean mayEndWithText =
+                hasRegularEntryInBatch && isSorted() && hasLevelColumn() && pending.size() <= TRAILING_ENTRIES_MAX;
+        for (LogEntryBuilder each : pending) {
+            long ahead = each.timeNanos - lastNanos;
+            boolean isPlausible =
+                    (ahead >= 0 && ahead <= ZONE_NANOS_MAX) || Math.abs(each.timeNanos - nowNanos) <= SKEW_NANOS;
+            if (Math.abs(ahead + shiftNanos) <= SKEW_NANOS || (mayEndWithText && mayBeText(each) && !isPlausible)) {
+                reconcile(each, lastNanos);
             }
         }
         pending = new ArrayList<>();
@@ -163,15 +173,21 @@ final class StreamStructure {
             entry.timeNanos = entry.hasNoHeader ? entry.timeNanos : nanos;
             return;
         }
-        long shifted = earliest + Math.floorMod(nanos - earliest, ZONE_STEP_NANOS);
-        boolean isShifted = !entry.hasExactTime && shifted <= latest && entry.shape != shape;
-        if (mayBeText(entry) && !(isShifted && !entry.hasNoHeader && Math.abs(shifted - nanos) <= ZONE_NANOS_MAX)) {
+        long shift = earliest + Math.floorMod(nanos - earliest, ZONE_STEP_NANOS) - nanos;
+        // Only neighbours that are close together determine a shift. Whole days mean that one logger omits the date.
+        boolean isDetermined = nextNanos - lastNanos <= SKEW_NANOS || shift == shiftNanos;
+        boolean isOtherLogger = !entry.hasExactTime
+                && !entry.hasNoHeader
+                && entry.shape != shape
+                && nanos + shift <= latest
+                && (Math.abs(shift) <= ZONE_NANOS_MAX || (isDetermined && shift % DAY_NANOS == 0));
+        if (mayBeText(entry) && !isOtherLogger) {
             entry.discardHeader();
         } else if (entry.timeNanos != 0) {
             entry.isOutOfOrder = nanos < earliest - ZONE_STEP_NANOS || nanos > latest + ZONE_STEP_NANOS;
-            // Only neighbours that are close together determine the shift.
-            if (entry.isOutOfOrder && isShifted && nextNanos - lastNanos <= SKEW_NANOS) {
-                entry.timeNanos = shifted;
+            if (entry.isOutOfOrder && isOtherLogger && isDetermined) {
+                entry.timeNanos += shift;
+                shiftNanos = shift;
             }
         }
     }

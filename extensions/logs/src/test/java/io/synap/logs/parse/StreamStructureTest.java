@@ -69,6 +69,19 @@ class StreamStructureTest {
     }
 
     @Test
+    void lastLineOfAnotherLoggerAfterAPauseIsAnEntry() {
+        assertThat(parse(REGULAR + "2026/03/01 10:07:00 out of memory")).hasSize(21);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"10:00:00 alert %s up", "10:00:00;trace;%s;up", "10:00:00 cart-%s state: FATAL was cleared"})
+    void learnedLevelColumnOverrulesOtherLevelWords(String layout) {
+        String log = (layout.formatted("info") + "\n" + layout.formatted("warn") + "\n").repeat(10);
+        assertThat(parse(log)).map(each -> each.level().text()).startsWith("info", "warn");
+    }
+
+    @Test
     void longDumpBetweenRegularEntriesIsOneMessage() {
         assertThat(parse(REGULAR + "retries = 1\n".repeat(150) + REGULAR)).hasSize(40);
     }
