@@ -147,6 +147,37 @@ final class LineColumnSplitter {
         };
     }
 
+    /** The index of the first unambiguous level after the first column and before the limit; 0 if there is none. */
+    int findLevel(int limit) {
+        for (int i = 1; i < limit && hasColumn(i); i++) {
+            if (kinds[i] == Kind.LEVEL && isClearlyHeader(i)) {
+                return i;
+            }
+        }
+        return 0;
+    }
+
+    /**
+     * Moves a nearby level to this index, unless that is 0, by dropping columns before it or inserting empty ones. An
+     * optional column, or a thread name with blanks, then does not shift the rest of the header.
+     */
+    void alignLevel(int index) {
+        int actual = index == 0 || hasColumnOfKind(index, Kind.LEVEL)
+                ? 0
+                : findLevel(index + LogPrefixLayout.TAG_BLANKS_MAX);
+        if (actual == 0) {
+            return;
+        }
+        int start = starts[actual];
+        scanPosition = ends[actual];
+        levels[index] = levels[actual];
+        count = Math.min(actual, index);
+        while (count < index) {
+            appendColumn(start, start, Kind.NAME);
+        }
+        appendColumn(start, scanPosition, Kind.LEVEL);
+    }
+
     /** Whether a column is the name of a class with its package. */
     boolean isQualifiedClassName(int index) {
         return isQualifiedClassName(starts[index], ends[index]);

@@ -50,7 +50,7 @@ final class LogPrefixLearner {
 
     /**
      * A saved group has one digit each for key, separator, column count and closing character, two for the sample size,
-     * and one for the level flag.
+     * and one for the level: 0 for none, otherwise 1 plus the index to which it is aligned.
      */
     private static final int SAVED_GROUP_CHARS = 7;
 
@@ -65,12 +65,16 @@ final class LogPrefixLearner {
         /** Whether the final layout has a level column. */
         private boolean hasLevelColumn;
 
+        /** The index to which the level is aligned; 0 for none. */
+        private int levelIndex;
+
         private int consecutiveLinesWithoutLevel;
 
         LogPrefixLayout refreshLayout() {
             // After a restart, keep the saved layout until the current sample is larger than the saved one.
             if (prefixStatistics != null && prefixStatistics.lines() > lines) {
                 layout = prefixStatistics.inferLayout();
+                levelIndex = prefixStatistics.levelIndex(layout);
                 lines = prefixStatistics.lines();
                 if (lines == SAMPLE_LINES) {
                     hasLevelColumn = prefixStatistics.hasLevel(layout.columns());
@@ -101,7 +105,9 @@ final class LogPrefixLearner {
             group.layout = new LogPrefixLayout(
                     separator, columns, columns > 0 && (separator == ' ' || closing == separator) ? closing : ' ');
             group.lines = Math.min(decodeDigits(saved, i + 4, 2), SAMPLE_LINES);
-            group.hasLevelColumn = decodeDigits(saved, i + 6, 1) == 1;
+            int level = decodeDigits(saved, i + 6, 1);
+            group.hasLevelColumn = level > 0;
+            group.levelIndex = Math.clamp(level - 1, 0, columns);
             groups.put(decodeDigits(saved, i, 1) % GROUP_KEY_COUNT, group);
         }
     }
@@ -118,7 +124,8 @@ final class LogPrefixLearner {
                     .append(Character.forDigit(layout.columns(), RADIX))
                     .append(DELIMITERS.indexOf(layout.closing()))
                     .append(encodeTwoDigits(group.lines))
-                    .append(group.hasLevelColumn ? 1 : 0);
+                    .append(Character.forDigit(
+                            group.hasLevelColumn || group.levelIndex > 0 ? 1 + group.levelIndex : 0, RADIX));
         });
         return saved.toString();
     }
@@ -223,7 +230,9 @@ final class LogPrefixLearner {
         if (group == null || (effectiveKey == NO_TIME && entriesWithoutTime * 4 < recentEntries)) {
             return;
         }
-        group.refreshLayout().read(line, entryBuilder);
+        LogPrefixLayout layout = group.refreshLayout();
+        line.alignLevel(group.levelIndex);
+        layout.read(line, entryBuilder);
         group.consecutiveLinesWithoutLevel = group.hasLevelColumn && entryBuilder.level == LogEntryLevel.UNKNOWN
                 ? group.consecutiveLinesWithoutLevel + 1
                 : 0;

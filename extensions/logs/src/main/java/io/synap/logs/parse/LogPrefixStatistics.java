@@ -77,6 +77,9 @@ final class LogPrefixStatistics {
     /** Indexed by separator and field: the number of lower-case words that follow a space. */
     private final int[][] words = new int[SEPARATORS.length()][FIELDS_MAX + 1];
 
+    /** The index to which each line's level is aligned: that of the first line with one. 0 until then. */
+    private int levelIndex;
+
     private int lines;
     /** The number of lines in which a separator directly follows a leading time or level. */
     private int linesWithLeadingFieldSeparator;
@@ -96,8 +99,23 @@ final class LogPrefixStatistics {
         return Arrays.stream(columns).limit(count).anyMatch(column -> isDominant(column.linesOfKind(Kind.LEVEL)));
     }
 
+    /** The index to which the level must be aligned for this layout; 0 if its header has no such level. */
+    int levelIndex(LogPrefixLayout layout) {
+        return layout.separator() == ' '
+                        && levelIndex < layout.columns()
+                        && isDominant(columns[levelIndex].linesOfKind(Kind.LEVEL))
+                ? levelIndex
+                : 0;
+    }
+
     void sampleLine(LineColumnSplitter line) {
         lines++;
+        // Level words in the messages of a log without a level column must not move its columns.
+        if (line.hasColumnOfKind(0, Kind.TIME)
+                && (lines < SAMPLE_LINES_MIN || columns[levelIndex].linesOfKind(Kind.LEVEL) * 2 > lines)) {
+            levelIndex = levelIndex == 0 ? line.findLevel(FIELDS_MAX) : levelIndex;
+            line.alignLevel(levelIndex);
+        }
         for (int i = 0; i < COLUMNS_MAX && line.hasColumn(i); i++) {
             columns[i].sampleLine(line, i);
         }

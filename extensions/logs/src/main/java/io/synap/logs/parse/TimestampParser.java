@@ -84,6 +84,8 @@ public final class TimestampParser {
 
     private ZoneId zone = ZoneOffset.UTC;
     private long nowSeconds;
+    /** The latest year that a date without one can have. */
+    private int latestYear = 1970;
 
     /**
      * The local quarter hour, counted from the epoch, for which {@link #cachedOffsetSeconds} holds the zone's offset.
@@ -113,6 +115,8 @@ public final class TimestampParser {
         zone = newZone;
         lastDatelessSeconds = nowMillis / 1000 - nowSeconds > HOUR_SECONDS ? 0 : lastDatelessSeconds;
         nowSeconds = nowMillis / 1000;
+        latestYear = LocalDate.ofEpochDay((nowSeconds + FUTURE_TOLERANCE_SECONDS) / DAY_SECONDS)
+                .getYear();
     }
 
     /** Drops the reference to the last line. */
@@ -240,7 +244,7 @@ public final class TimestampParser {
             // Go back year by year until the date exists and is not too far ahead.
             seconds = Long.MAX_VALUE;
             long latest = nowSeconds + FUTURE_TOLERANCE_SECONDS;
-            for (int each = LocalDate.ofEpochDay(latest / DAY_SECONDS).getYear(); seconds > latest; each--) {
+            for (int each = latestYear; seconds > latest; each--) {
                 if (month != 2 || day != 29 || Year.isLeap(each)) {
                     long epochDay = LocalDate.of(each, month, day).toEpochDay();
                     seconds = epochDay * DAY_SECONDS > latest ? seconds : toEpochSeconds(epochDay);

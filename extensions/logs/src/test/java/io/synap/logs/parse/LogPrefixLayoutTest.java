@@ -99,6 +99,18 @@ class LogPrefixLayoutTest {
         assertThat(message(parser, "[1] Out of memory")).isEqualTo("[1] Out of memory");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "r7 ", "Signal Dispatcher "})
+    void optionalColumnBeforeTheLevelDoesNotShiftTheHeader(String first) {
+        List<String> headers = List.of(first, "", "r7 ", "Signal Dispatcher ").stream()
+                .map(each -> "10:00:00 [main] " + each + "INFO c.e.Shop pay - ")
+                .toList();
+        headers.forEach(each -> learn(each, 20));
+        assertThat(headers)
+                .map(each -> message(new LogStreamParser(parser.save()), each + "paid"))
+                .containsOnly("paid");
+    }
+
     @Test
     void detectsMessageColumnThatIsNotLast() {
         String line = "2026-03-01 10:00:00,192 | INFO  | closing the idle connection | org.shop.Broker | Broker Task-1";
