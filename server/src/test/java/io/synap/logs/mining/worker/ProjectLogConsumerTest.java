@@ -290,6 +290,23 @@ class ProjectLogConsumerTest {
         assertThat(rooms.checkpoint().number()).isEqualTo(checkpoint);
     }
 
+    @Test
+    void projectThatSlightlyExceedsItsHeapShareShrinksBelowIt() {
+        Random random = new Random(1);
+        send(
+                "app",
+                Stream.generate(() -> word(random) + " " + word(random))
+                        .limit(400)
+                        .toList());
+        ProjectLogConsumer consumer = consumer(MEMORY);
+        finish(consumer);
+        long share = consumer.bytes() / 10 * 9;
+
+        consumer.evictAndCommitIfAbove(share);
+
+        assertThat(consumer.bytes()).isBetween(share / 4 * 3, share);
+    }
+
     private static String message(Random random) {
         return switch (random.nextInt(3)) {
             case 0 -> "session of " + word(random) + " was opened at port";

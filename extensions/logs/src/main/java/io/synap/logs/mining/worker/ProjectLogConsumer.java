@@ -72,6 +72,9 @@ final class ProjectLogConsumer {
     /** The pattern memory that a project keeps even if other projects exhaust the budget. */
     private static final long PATTERN_BYTES_MIN = 256 << 10;
 
+    /** A project shrinks this fraction below its heap limit, so that its next lines fit. */
+    private static final int HEADROOM_DIVISOR = 64;
+
     private static final int REFUSALS_MAX = 16;
     private static final int FIXED_BYTES = 4096;
     private static final long SOURCE_BYTES = 1024;
@@ -191,6 +194,12 @@ final class ProjectLogConsumer {
         if (bytes() > limit) {
             evictPatternsAndCommit(
                     Math.max(limit / 2, (long) ((double) limit / bytes() * patterns.estimateHeapBytes())));
+        }
+        // The estimate above assumes that keys shrink with the patterns, but compressing statistics frees no key. Any
+        // excess would make the worker unload a project.
+        if (bytes() > limit) {
+            long otherBytes = bytes() - patterns.estimateHeapBytes();
+            evictPatternsAndCommit(Math.max(limit / 2, limit - limit / HEADROOM_DIVISOR - otherBytes));
         }
     }
 
