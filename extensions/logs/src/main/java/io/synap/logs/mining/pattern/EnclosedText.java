@@ -41,6 +41,7 @@ record EnclosedText(long statement, long sentences) {
     private static EnclosedText ofGroups(int[] tokens, String[] texts, long groups, long outerWords) {
         long trailing = 0;
         long sentences = 0;
+        int lastBracket = 0;
         boolean isChain = false;
         boolean hasPhrase = false;
         for (long rest = groups; rest != 0; rest &= rest - 1) {
@@ -56,10 +57,13 @@ record EnclosedText(long statement, long sentences) {
                 text.append(texts[i]);
             }
             String phrase = text.toString().strip();
-            // The masker has made one token of an error reason or a name.
-            sentences |= end - open > 2 && isSentence(phrase, 0, phrase.length()) ? range(open + 1, end) : 0;
+            // The masker has made one token of a name, and of what can be the reason for an event.
+            boolean isValue = end - open == 2
+                    && (!LogMessageTokens.isProbableValue(tokens[open + 1]) || isOutcome(tokens, outerWords));
+            sentences |= !isValue && isSentence(phrase, 0, phrase.length()) ? range(open + 1, end) : 0;
             if (wordsAfter <= 1) {
-                isChain |= trailing != 0 && tokens[open - 1] == (tokens[open] == '[' ? ']' : ')');
+                isChain |= tokens[open] == lastBracket && depthChange(tokens[open - 1]) < 0;
+                lastBracket = tokens[open];
                 hasPhrase |= phrase.indexOf(' ') > 0 && !phrase.contains(LogMessageTokens.PLACEHOLDER);
                 trailing |= range(open, end);
             }
@@ -71,9 +75,20 @@ record EnclosedText(long statement, long sentences) {
         return isStatement ? new EnclosedText(trailing, sentences & ~trailing) : new EnclosedText(0, sentences);
     }
 
+    /** Whether these words report an event by themselves, as in "connection closed". */
+    private static boolean isOutcome(int[] tokens, long words) {
+        for (long rest = words; rest != 0; rest &= rest - 1) {
+            int word = tokens[Long.numberOfTrailingZeros(rest)];
+            if (WordClass.FAILURE.contains(word) || WordClass.OPPOSITE.contains(word)) {
+                return true;
+            }
+        }
+        return bitCount(words) > OUTER_WORDS_MAX;
+    }
+
     /** Whether a bracket opens here that belongs neither to a call nor to an assignment. */
     private static boolean opensGroup(int[] tokens, String[] texts, int index) {
-        return (tokens[index] == '[' || tokens[index] == '(')
+        return depthChange(tokens[index]) > 0
                 && (index == 0
                         || (tokens[index - 1] != '=' && (texts[index].startsWith(" ") || !isWord(tokens[index - 1]))));
     }

@@ -238,7 +238,7 @@ final class LogMessageTokens {
     /** Whether masking may have removed all that the message says, so that unrelated messages have these tokens too. */
     boolean isUnspecific() {
         for (int i = 1; i < count; i++) {
-            if (codes[i] == VARIABLE && (codes[i - 1] == '"' || codes[i - 1] == '\'')) {
+            if (codes[i - 1] == VARIABLE && (codes[i] == '"' || codes[i] == '\'')) {
                 return true;
             }
         }

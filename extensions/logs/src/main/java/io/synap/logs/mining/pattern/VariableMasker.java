@@ -264,6 +264,7 @@ final class VariableMasker {
                 && tokens.codeFromEnd(1) != '='
                 && (!Character.isLetter(charAt(close + 2))
                         || charAt(runEnd(close + 2)) == '='
+                        || kind(charAt(runEnd(close + 2) + 1)) == DIGIT
                         || tokens.wordCount() == 0)
                 && tokens.hasFewTextWords()
                 && EnclosedText.isSentence(line, open + 1, close);

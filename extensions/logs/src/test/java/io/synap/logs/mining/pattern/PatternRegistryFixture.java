@@ -1,12 +1,16 @@
 package io.synap.logs.mining.pattern;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.io.InputStream;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 
@@ -43,6 +47,24 @@ final class PatternRegistryFixture {
                 .id();
         assertThat(registry.changedCount()).isLessThanOrEqualTo(before + 1);
         return id;
+    }
+
+    String add(String level, String message) {
+        return registry.add(message, NOW, NOW, level, message).id();
+    }
+
+    static List<String> resource(String name) throws IOException {
+        try (InputStream in = Objects.requireNonNull(PatternRegistryFixture.class.getResourceAsStream(name))) {
+            return new String(in.readAllBytes(), UTF_8).lines().toList();
+        }
+    }
+
+    void restore(String resourceName) throws IOException {
+        for (String line : resource(resourceName)) {
+            byte[] pattern = line.getBytes(UTF_8);
+            stored.put(StoredPattern.readHead(pattern).id(), pattern);
+        }
+        crash();
     }
 
     void edit(PatternEdit edit) {

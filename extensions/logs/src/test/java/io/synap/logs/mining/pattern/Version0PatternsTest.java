@@ -1,6 +1,5 @@
 package io.synap.logs.mining.pattern;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.logs.parse.LogEntryLevel;
@@ -8,11 +7,9 @@ import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -23,19 +20,9 @@ import org.junit.jupiter.api.Test;
 class Version0PatternsTest {
     private final PatternRegistryFixture project = new PatternRegistryFixture(1 << 24);
 
-    private static List<String> resource(String name) throws IOException {
-        try (InputStream in = Objects.requireNonNull(Version0PatternsTest.class.getResourceAsStream(name))) {
-            return new String(in.readAllBytes(), UTF_8).lines().toList();
-        }
-    }
-
     @BeforeEach
     void restore() throws IOException {
-        for (String line : resource("version0-patterns.jsonl")) {
-            byte[] stored = line.getBytes(UTF_8);
-            project.stored.put(StoredPattern.readHead(stored).id(), stored);
-        }
-        project.crash();
+        project.restore("version0-patterns.jsonl");
     }
 
     private LogPatternRegistry.Mined add(String line) {
@@ -51,7 +38,7 @@ class Version0PatternsTest {
         List<String> templates = List.copyOf(project.counts().keySet());
         for (int restarts = 0; restarts < 2; restarts++) {
             PatternRegistryFixture.NAMES.forEach(name -> add("dropped zone=" + name + " port=1"));
-            for (String row : resource("version0-lines.tsv")) {
+            for (String row : PatternRegistryFixture.resource("version0-lines.tsv")) {
                 String[] idAndLine = row.split("\t", 2);
                 assertThat(add(idAndLine[1]).id()).as(row).isEqualTo(idAndLine[0]);
             }
