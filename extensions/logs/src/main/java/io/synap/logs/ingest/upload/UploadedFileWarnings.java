@@ -69,14 +69,28 @@ public final class UploadedFileWarnings {
 
     /** Returns the parsing warnings as sentences. */
     public List<String> parsingWarnings(UploadedFileMetadata file) {
-        LogSourceProgress progress = progress(file);
+        return parsingWarnings(progress(file), "add its format to the project and upload it again");
+    }
+
+    /** @param formatHint a clause that tells the user how to supply a custom format */
+    public static List<String> parsingWarnings(LogSourceProgress progress, String formatHint) {
         List<String> warnings = new ArrayList<>();
         if (progress.untimedEntries() * 100 > progress.entries() * UNTIMED_PERCENT_MAX) {
             boolean isUnknown = 2 * progress.formats().getOrDefault(ParsedLogEntry.UNPARSED, 0L) > progress.entries();
             warnings.add((isUnknown ? "Its format was not recognized. " : "") + "No time was found in "
                     + progress.untimedEntries() + " of " + progress.entries()
-                    + " entries, which have the time of an earlier entry or of the upload. If the file has times, add"
-                    + " its format to the project and upload it again.");
+                    + " entries, which have the time of an earlier entry or of their ingestion. If the file has times, "
+                    + formatHint + ".");
+        }
+        long ambiguous = progress.problems().getOrDefault(IngestProblem.AMBIGUOUS_DATE.text(), 0L);
+        if (ambiguous > 0) {
+            warnings.add("Entries whose order of day, month and year is a guess: " + ambiguous
+                    + ". A format with a time_layout sets the order.");
+        }
+        long outOfOrder = progress.problems().getOrDefault(IngestProblem.OUT_OF_ORDER.text(), 0L);
+        if (outOfOrder > 0) {
+            warnings.add("Entries whose time contradicts their neighbours by more than 15 minutes: " + outOfOrder
+                    + ". The file may be unsorted, or mix clocks or time zones.");
         }
         long truncated = progress.problems().getOrDefault(IngestProblem.CUT.text(), 0L);
         if (truncated > 0) {

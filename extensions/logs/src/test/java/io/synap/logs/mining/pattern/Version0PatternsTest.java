@@ -1,17 +1,15 @@
 package io.synap.logs.mining.pattern;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -22,19 +20,9 @@ import org.junit.jupiter.api.Test;
 class Version0PatternsTest {
     private final PatternRegistryFixture project = new PatternRegistryFixture(1 << 24);
 
-    private static List<String> resource(String name) throws IOException {
-        try (InputStream in = Objects.requireNonNull(Version0PatternsTest.class.getResourceAsStream(name))) {
-            return new String(in.readAllBytes(), UTF_8).lines().toList();
-        }
-    }
-
     @BeforeEach
     void restore() throws IOException {
-        for (String line : resource("version0-patterns.jsonl")) {
-            byte[] stored = line.getBytes(UTF_8);
-            project.stored.put(StoredPattern.readHead(stored).id(), stored);
-        }
-        project.crash();
+        project.restore("version0-patterns.jsonl");
     }
 
     private LogPatternRegistry.Mined add(String line) {
@@ -50,7 +38,7 @@ class Version0PatternsTest {
         List<String> templates = List.copyOf(project.counts().keySet());
         for (int restarts = 0; restarts < 2; restarts++) {
             PatternRegistryFixture.NAMES.forEach(name -> add("dropped zone=" + name + " port=1"));
-            for (String row : resource("version0-lines.tsv")) {
+            for (String row : PatternRegistryFixture.resource("version0-lines.tsv")) {
                 String[] idAndLine = row.split("\t", 2);
                 assertThat(add(idAndLine[1]).id()).as(row).isEqualTo(idAndLine[0]);
             }
@@ -60,11 +48,9 @@ class Version0PatternsTest {
     }
 
     private static LogPattern store(PatternMiner miner, String message) {
-        LogPattern first = new LogPattern(new VariableMasker().maskAsVersion0(message, 0), 0);
-        return miner.restore(
-                first.hash(),
-                first.tokenizedTemplate(),
-                new LogPattern.Stored(0, first.tokens(), new long[0], new long[0], 0));
+        LogMessageTokens tokens = new VariableMasker().maskAsVersion0(message, 0);
+        LogPattern first = new LogPattern(tokens.hash(), tokens, 0, 0, SeverityClasses.ALL);
+        return miner.restore(first.hash(), first.tokenizedTemplate(), first.toStored());
     }
 
     @Test
@@ -80,7 +66,11 @@ class Version0PatternsTest {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
         LogPattern stored = store(miner, "handled request");
         for (String path : List.of("/a", "/b")) {
-            assertThat(miner.add("handled request", "", Map.of("method", "GET", "path", path, "status", "200")))
+            assertThat(miner.add(
+                            "handled request",
+                            "",
+                            Map.of("method", "GET", "path", path, "status", "200"),
+                            LogEntryLevel.INFO))
                     .isSameAs(stored);
         }
     }
