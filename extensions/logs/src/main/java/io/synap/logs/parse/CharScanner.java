@@ -73,11 +73,16 @@ public final class CharScanner {
 
     /** The index of the next quote that has no backslash before it, or the end. */
     static int quoteEnd(String text, int from) {
-        int next = from;
-        while (next < text.length() && text.charAt(next) != '"') {
-            next += text.charAt(next) == '\\' ? 2 : 1;
+        for (int quote = text.indexOf('"', from); quote >= 0; quote = text.indexOf('"', quote + 1)) {
+            int escapesStart = quote;
+            while (escapesStart > from && text.charAt(escapesStart - 1) == '\\') {
+                escapesStart--;
+            }
+            if ((quote - escapesStart) % 2 == 0) {
+                return quote;
+            }
         }
-        return Math.min(next, text.length());
+        return text.length();
     }
 
     /** Returns a substring with JSON escapes decoded. Other backslashes are kept, as in a Windows path. */

@@ -377,6 +377,11 @@ final class LineColumnSplitter {
         char close = open == '[' ? ']' : open == '(' ? ')' : open == '<' ? '>' : 0;
         int depth = 0;
         int end = close == 0 ? start : Math.min(line.length(), start + BRACKETED_CHARS_MAX);
+        // Most brackets are not nested, and a vectorized search finds their end.
+        int first = close == 0 ? -1 : line.indexOf(close, start, end);
+        if (first < 0 || line.indexOf(open, start + 1, first) < 0) {
+            return Math.max(start, first);
+        }
         for (int i = start; i < end; i++) {
             char c = line.charAt(i);
             depth += c == open ? 1 : c == close ? -1 : 0;

@@ -104,6 +104,9 @@ public final class LogFormats {
      */
     @Nullable
     LogFormat find(String line, int timeEnd, LinePatternMatcher matcher) {
+        if (textual.isEmpty()) {
+            return null;
+        }
         LogFormat[] candidates = timeEnd < 0 || !isBuiltIn
                 ? byFirst[LinePattern.slot(line, 0)]
                 : afterTime[LinePattern.slot(line, CharScanner.blanksEnd(line, timeEnd))];

@@ -1,8 +1,6 @@
 package io.synap.logs.parse;
 
 import io.synap.logs.parse.LineColumnSplitter.Kind;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,7 +83,7 @@ final class LogPrefixLearner {
         }
     }
 
-    private final Map<Integer, Group> groups = new TreeMap<>();
+    private final @Nullable Group[] groups = new Group[GROUP_KEY_COUNT];
     /** The number of recent entries. The next two fields count those with the keys NO_TIME and LATE_TIME. */
     private int recentEntries;
 
@@ -108,7 +106,7 @@ final class LogPrefixLearner {
             int level = decodeDigits(saved, i + 6, 1);
             group.hasLevelColumn = level > 0;
             group.levelIndex = Math.clamp(level - 1, 0, columns);
-            groups.put(decodeDigits(saved, i, 1) % GROUP_KEY_COUNT, group);
+            groups[decodeDigits(saved, i, 1) % GROUP_KEY_COUNT] = group;
         }
     }
 
@@ -117,7 +115,11 @@ final class LogPrefixLearner {
         StringBuilder saved = new StringBuilder(encodeTwoDigits(recentEntries)
                 + encodeTwoDigits(entriesWithoutTime)
                 + encodeTwoDigits(entriesWithLateTime));
-        groups.forEach((key, group) -> {
+        for (int key = 0; key < groups.length; key++) {
+            Group group = groups[key];
+            if (group == null) {
+                continue;
+            }
             LogPrefixLayout layout = group.refreshLayout();
             saved.append(Character.forDigit(key, RADIX))
                     .append(DELIMITERS.indexOf(layout.separator()))
@@ -126,7 +128,7 @@ final class LogPrefixLearner {
                     .append(encodeTwoDigits(group.lines))
                     .append(Character.forDigit(
                             group.hasLevelColumn || group.levelIndex > 0 ? 1 + group.levelIndex : 0, RADIX));
-        });
+        }
         return saved.toString();
     }
 
@@ -144,9 +146,13 @@ final class LogPrefixLearner {
     }
 
     long bytes() {
-        return groups.values().stream()
-                .mapToLong(group -> GROUP_BYTES + (group.prefixStatistics == null ? 0 : LogPrefixStatistics.BYTES))
-                .sum();
+        long bytes = 0;
+        for (Group group : groups) {
+            if (group != null) {
+                bytes += GROUP_BYTES + (group.prefixStatistics == null ? 0 : LogPrefixStatistics.BYTES);
+            }
+        }
+        return bytes;
     }
 
     @SuppressWarnings("EnumOrdinal") // The keys are saved, so shapes are only added at the end.
@@ -207,7 +213,11 @@ final class LogPrefixLearner {
 
     /** Samples a line. Returns false if its group's layout is already final. */
     boolean sampleIfStillLearning(int key, LineColumnSplitter line) {
-        Group group = groups.computeIfAbsent(key, _ -> new Group());
+        Group group = groups[key];
+        if (group == null) {
+            group = new Group();
+            groups[key] = group;
+        }
         if (group.lines == SAMPLE_LINES) {
             return false;
         }
@@ -225,7 +235,7 @@ final class LogPrefixLearner {
     void parseAndStripHeader(int key, LineColumnSplitter line, LogEntryBuilder entryBuilder) {
         // If most lines have no timestamp, a late timestamp is part of the message.
         int effectiveKey = key == LATE_TIME && entriesWithLateTime < entriesWithoutTime ? NO_TIME : key;
-        Group group = groups.get(effectiveKey);
+        Group group = groups[effectiveKey];
         // If under a quarter of the lines lack a timestamp, those are banners and similar headerless lines.
         if (group == null || (effectiveKey == NO_TIME && entriesWithoutTime * 4 < recentEntries)) {
             return;

@@ -344,10 +344,11 @@ public final class LogStreamParser {
         copyHeaderFields(entryBuilder, start.output.last);
         String body = first.text();
         if (end - start.line > 1) {
-            StringBuilder joined = new StringBuilder(body);
-            lines.subList(start.line + 1, end)
-                    .forEach(line -> joined.append('\n').append(line.text()));
-            body = joined.toString();
+            String[] texts = new String[end - start.line];
+            for (int i = 0; i < texts.length; i++) {
+                texts[i] = lines.get(start.line + i).text();
+            }
+            body = String.join("\n", texts);
         }
         return entryBuilder.toEntry(first, body, end - start.line, start.isContinuation || entryBuilder.resumesTrace);
     }

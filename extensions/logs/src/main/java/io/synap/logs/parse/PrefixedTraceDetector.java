@@ -81,7 +81,7 @@ final class PrefixedTraceDetector {
                     && previous.startsWith(line.substring(0, start))
                     && levelOf(prefix).compareTo(LogEntryLevel.WARN) >= 0;
         }
-        int frame = last == ')' || last == ']' || CharScanner.isDigit(last) ? frameStart(line) : -1;
+        int frame = last == ')' || last == ']' || endsWithLineNumber(line) ? frameStart(line) : -1;
         if (frame < 0) {
             return false;
         }
@@ -112,6 +112,15 @@ final class PrefixedTraceDetector {
         LogEntryBuilder probe = new LogEntryBuilder("");
         LogHeaderSearch.findAndSetLevel(prefix, probe);
         return probe.level;
+    }
+
+    private static boolean endsWithLineNumber(String line) {
+        int start = line.length();
+        while (start > 1 && CharScanner.isDigit(line.charAt(start - 1))) {
+            start--;
+        }
+        return start < line.length()
+                && (line.charAt(start - 1) == ':' || line.startsWith(":line ", start - ":line ".length()));
     }
 
     /** The index of an indented "at", which starts a frame of Java, .NET or Node.js; -1 if there is none. */

@@ -6,6 +6,7 @@ import java.time.Month;
 import java.time.Year;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses log timestamps to epoch nanoseconds. The value 0 means no timestamp, or one before 1970 or after 2261. An
@@ -58,6 +59,12 @@ public final class TimestampParser {
     /** The maximum forward skew of a timestamp without a year, which allows for a wrong zone or clock. */
     private static final int FUTURE_TOLERANCE_SECONDS = 2 * DAY_SECONDS;
 
+    private static final int DATE_LOOKAHEAD_CHARS = " 10:".length();
+
+    /** @param text the date as written, with the hour that follows it */
+    private record ScannedDate(String text, Shape shape, int year, int month, int day) {}
+
+    private @Nullable ScannedDate lastDate;
     private String text = "";
     private int position;
     /** The start of the cached last scan, which many formats repeat; -1 if the cache is invalid. */
@@ -167,7 +174,7 @@ public final class TimestampParser {
 
     private int scanUncached(String line, int from) {
         reset(line, from);
-        boolean hasDate = readDate();
+        boolean hasDate = readRepeatedDate();
         if (!hasDate) {
             reset(line, from);
         }
@@ -302,6 +309,26 @@ public final class TimestampParser {
                 && month <= 12
                 && day >= 1
                 && day <= Month.of(month).length(year == NONE || Year.isLeap(year));
+    }
+
+    /** As {@link #readDate}, but reuses the previous date if the text repeats it, as most lines of a log do. */
+    private boolean readRepeatedDate() {
+        int from = position;
+        ScannedDate last = lastDate;
+        if (last != null && text.startsWith(last.text, from)) {
+            position += last.text.length() - DATE_LOOKAHEAD_CHARS;
+            shape = last.shape;
+            return setDate(last.year, last.month, last.day);
+        }
+        boolean hasDate = readDate();
+        // The colon after the hour ends the text that can influence the date.
+        if (hasDate
+                && from <= 1
+                && !hasLearnedOrder
+                && CharScanner.at(text, position + DATE_LOOKAHEAD_CHARS - 1) == ':') {
+            lastDate = new ScannedDate(text.substring(from, position + DATE_LOOKAHEAD_CHARS), shape, year, month, day);
+        }
+        return hasDate;
     }
 
     private boolean readDate() {

@@ -85,7 +85,7 @@ public final class UploadedFileWarnings {
         long ambiguous = progress.problems().getOrDefault(IngestProblem.AMBIGUOUS_DATE.text(), 0L);
         if (ambiguous > 0) {
             warnings.add("Entries whose order of day, month and year is a guess: " + ambiguous
-                    + ". A format with a time_layout sets the order.");
+                    + ". If their dates are wrong, " + formatHint + ".");
         }
         long outOfOrder = progress.problems().getOrDefault(IngestProblem.OUT_OF_ORDER.text(), 0L);
         if (outOfOrder > 0) {
