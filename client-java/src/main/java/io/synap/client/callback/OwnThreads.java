@@ -1,5 +1,6 @@
 package io.synap.client.callback;
 
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
@@ -16,12 +17,12 @@ public final class OwnThreads {
     private static final ThreadFactory CALLBACK_THREADS = threadFactory("synap-client-callback-");
 
     /** Runs the client's internal work, which must continue even when the application's executor is busy. */
-    public static final Executor BACKGROUND = executor(BACKGROUND_THREADS);
+    public static final Executor BACKGROUND = executor(BACKGROUND_THREADS)::execute;
 
     private OwnThreads() {}
 
     /** Runs subscribers and handlers if the application sets no executor. They get the caller's context class loader. */
-    public static Executor forCallbacks() {
+    public static ExecutorService forCallbacks() {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
         return executor(task -> {
             Thread thread = CALLBACK_THREADS.newThread(task);
@@ -37,8 +38,15 @@ public final class OwnThreads {
         thread.start();
     }
 
-    private static Executor executor(ThreadFactory threads) {
-        return HAS_VIRTUAL_THREADS ? task -> threads.newThread(task).start() : Executors.newCachedThreadPool(threads);
+    private static ExecutorService executor(ThreadFactory threads) {
+        if (!HAS_VIRTUAL_THREADS) {
+            return Executors.newCachedThreadPool(threads);
+        }
+        try {
+            return (ExecutorService) Executors.class.getMethod("newThreadPerTaskExecutor", ThreadFactory.class).invoke(null, threads);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Java " + Runtime.version() + " has no thread-per-task executor", e);
+        }
     }
 
     private static ThreadFactory threadFactory(String namePrefix) {
