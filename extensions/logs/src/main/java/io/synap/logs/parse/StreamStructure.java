@@ -178,13 +178,14 @@ final class StreamStructure {
         boolean isDetermined = nextNanos - lastNanos <= SKEW_NANOS || shift == shiftNanos;
         boolean isOtherLogger = !entry.hasExactTime
                 && !entry.hasNoHeader
-                && entry.shape != shape
                 && nanos + shift <= latest
-                && (Math.abs(shift) <= ZONE_NANOS_MAX || (isDetermined && shift % DAY_NANOS == 0));
-        if (mayBeText(entry) && !isOtherLogger) {
+                && (Math.abs(shift) <= ZONE_NANOS_MAX || (isDetermined && entry.shape != shape && shift % DAY_NANOS == 0));
+        // An output buffer or the clock of another host explains a few minutes.
+        boolean isFarOff = nanos < earliest - ZONE_STEP_NANOS || nanos > latest + ZONE_STEP_NANOS;
+        if (mayBeText(entry) && !isOtherLogger && (isFarOff || entry.hasNoHeader)) {
             entry.discardHeader();
         } else if (entry.timeNanos != 0) {
-            entry.isOutOfOrder = nanos < earliest - ZONE_STEP_NANOS || nanos > latest + ZONE_STEP_NANOS;
+            entry.isOutOfOrder = isFarOff;
             if (entry.isOutOfOrder && isOtherLogger && isDetermined) {
                 entry.timeNanos += shift;
                 shiftNanos = shift;

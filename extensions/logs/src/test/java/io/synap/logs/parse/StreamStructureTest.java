@@ -56,6 +56,12 @@ class StreamStructureTest {
         assertThat(times(REGULAR + line + "\n" + REGULAR).get(20)).isEqualTo("2026-03-01T09:00:01Z");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"2026/03/01 09:57:00", "2026-03-01 10:03:00", "2026-03-01 09:00:01"})
+    void lineWithoutALevelFromAnotherClockIsAnEntry(String time) {
+        assertThat(parse((REGULAR + time + " out of memory\n").repeat(2))).hasSize(42);
+    }
+
     @Test
     void regularEntryKeepsAContradictingTimeAndIsCounted() {
         assertThat(times(REGULAR + "2026-02-01 10:00:00.000 [main] INFO c.e.Shop - late\n" + REGULAR))
