@@ -19,6 +19,17 @@ final class LevelColumnLearner {
     /** The position of a column that moves, because an earlier one is optional or contains the delimiter. */
     private static final int ANYWHERE = -1;
 
+    /** A column keeps one spelling, so the I of "I/O" is no level among INFO and ERROR. */
+    private enum Spelling {
+        INITIAL,
+        UPPER_CASE,
+        LOWER_CASE;
+
+        static Spelling of(String line, int from, int to) {
+            return to == from + 1 ? INITIAL : CharScanner.isUpper(line.charAt(to - 1)) ? UPPER_CASE : LOWER_CASE;
+        }
+    }
+
     /** A place for a level word, with its counts in the current sample. */
     private static final class Column {
         /** The character before the word. */
@@ -26,7 +37,7 @@ final class LevelColumnLearner {
         /** The number of runs of the delimiter before the word, or {@link #ANYWHERE}. */
         private final int position;
 
-        private final boolean isUpperCase;
+        private final Spelling spelling;
         private int lines;
         /** The lines that gave the same level when read on their own. */
         private int agreements;
@@ -34,10 +45,10 @@ final class LevelColumnLearner {
         private boolean hasInfo;
         private boolean hasOtherLevel;
 
-        Column(char delimiter, int position, boolean isUpperCase) {
+        Column(char delimiter, int position, Spelling spelling) {
             this.delimiter = delimiter;
             this.position = position;
-            this.isUpperCase = isUpperCase;
+            this.spelling = spelling;
         }
 
         LogEntryLevel read(String line) {
@@ -46,7 +57,7 @@ final class LevelColumnLearner {
                 if (followsRun(line, at, delimiter) && (++runs == position || position == ANYWHERE)) {
                     int end = CharScanner.lettersEnd(line, at);
                     LogEntryLevel level = levelOf(line, at, end);
-                    if (level != LogEntryLevel.UNKNOWN && CharScanner.isUpper(line.charAt(end - 1)) == isUpperCase) {
+                    if (level != LogEntryLevel.UNKNOWN && Spelling.of(line, at, end) == spelling) {
                         hasInfo |= level == LogEntryLevel.INFO;
                         hasOtherLevel |= level != LogEntryLevel.INFO;
                         return level;
@@ -120,21 +131,21 @@ final class LevelColumnLearner {
                 for (int i = 0; i <= at; i++) {
                     position += followsRun(line, i, delimiter) ? 1 : 0;
                 }
-                boolean isUpperCase = CharScanner.isUpper(line.charAt(end - 1));
-                addCandidate(delimiter, position, isUpperCase);
-                addCandidate(delimiter, ANYWHERE, isUpperCase);
+                Spelling spelling = Spelling.of(line, at, end);
+                addCandidate(delimiter, position, spelling);
+                addCandidate(delimiter, ANYWHERE, spelling);
             }
             at = end;
         }
     }
 
-    private void addCandidate(char delimiter, int position, boolean isUpperCase) {
+    private void addCandidate(char delimiter, int position, Spelling spelling) {
         if (candidates.size() < CANDIDATES_MAX
                 && candidates.stream()
                         .noneMatch(each -> each.delimiter == delimiter
                                 && each.position == position
-                                && each.isUpperCase == isUpperCase)) {
-            candidates.add(new Column(delimiter, position, isUpperCase));
+                                && each.spelling == spelling)) {
+            candidates.add(new Column(delimiter, position, spelling));
         }
     }
 

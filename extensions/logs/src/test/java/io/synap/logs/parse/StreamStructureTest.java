@@ -88,6 +88,13 @@ class StreamStructureTest {
     }
 
     @Test
+    void initialDoesNotOverruleALevelWord() {
+        parse("10:00:00 main INFO up\n10:00:00 Signal Dispatcher WARN slow\n".repeat(10));
+        assertThat(parse("10:00:00 I/O dispatcher ERROR down").getFirst().level())
+                .isEqualTo(LogEntryLevel.ERROR);
+    }
+
+    @Test
     void longDumpBetweenRegularEntriesIsOneMessage() {
         assertThat(parse(REGULAR + "retries = 1\n".repeat(150) + REGULAR)).hasSize(40);
     }
