@@ -48,7 +48,8 @@ final class LogPrefixLearner {
 
     /**
      * A saved group has one digit each for key, separator, column count and closing character, two for the sample size,
-     * and one for the level: 0 for none, otherwise 1 plus the index to which it is aligned.
+     * and one for the level flag. The separator's digit also holds the level index, times {@link #SEPARATOR_COUNT}, which
+     * older releases ignore.
      */
     private static final int SAVED_GROUP_CHARS = 7;
 
@@ -103,9 +104,8 @@ final class LogPrefixLearner {
             group.layout = new LogPrefixLayout(
                     separator, columns, columns > 0 && (separator == ' ' || closing == separator) ? closing : ' ');
             group.lines = Math.min(decodeDigits(saved, i + 4, 2), SAMPLE_LINES);
-            int level = decodeDigits(saved, i + 6, 1);
-            group.hasLevelColumn = level > 0;
-            group.levelIndex = Math.clamp(level - 1, 0, columns);
+            group.hasLevelColumn = decodeDigits(saved, i + 6, 1) == 1;
+            group.levelIndex = Math.min(decodeDigits(saved, i + 1, 1) / SEPARATOR_COUNT, columns);
             groups[decodeDigits(saved, i, 1) % GROUP_KEY_COUNT] = group;
         }
     }
@@ -122,12 +122,12 @@ final class LogPrefixLearner {
             }
             LogPrefixLayout layout = group.refreshLayout();
             saved.append(Character.forDigit(key, RADIX))
-                    .append(DELIMITERS.indexOf(layout.separator()))
+                    .append(Character.forDigit(
+                            DELIMITERS.indexOf(layout.separator()) + SEPARATOR_COUNT * group.levelIndex, RADIX))
                     .append(Character.forDigit(layout.columns(), RADIX))
                     .append(DELIMITERS.indexOf(layout.closing()))
                     .append(encodeTwoDigits(group.lines))
-                    .append(Character.forDigit(
-                            group.hasLevelColumn || group.levelIndex > 0 ? 1 + group.levelIndex : 0, RADIX));
+                    .append(group.hasLevelColumn ? 1 : 0);
         }
         return saved.toString();
     }

@@ -123,6 +123,12 @@ class StreamStructureTest {
     }
 
     @Test
+    void savedLevelFlagIsTheDigitThatOlderReleasesRead() {
+        parse("10:00:00 host-1 INFO paid\n".repeat(500));
+        assertThat(parser.save()).endsWith("1");
+    }
+
+    @Test
     void savedDayFirstFlagIsLoaded() {
         parser = new LogStreamParser("6D010000");
         assertThat(times("03/04/2025 10:00:00 up")).containsExactly("2025-04-03T08:00:00Z");
