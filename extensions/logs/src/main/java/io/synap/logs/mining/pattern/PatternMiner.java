@@ -26,6 +26,11 @@ import org.jspecify.annotations.Nullable;
  * pattern (user-edited or legacy) never merges. LRU eviction bounds the memory.
  */
 public final class PatternMiner {
+    /** More quoted sentences than this within the same text are free text, such as search queries. */
+    private static final int QUOTED_SENTENCES_MAX = 256;
+
+    private static final int SENTENCE_CONTEXTS_MAX = 64;
+
     /** The heap that an entry of {@link #patternsByTokenHash} takes. */
     static final int ENTRY_BYTES = 60;
 
@@ -55,6 +60,8 @@ public final class PatternMiner {
     private final Version0Patterns legacyPatterns = new Version0Patterns(masker);
 
     private boolean hasVersion1Patterns;
+    /** The number of patterns that quoted sentences have added, by the salted hash of the text around the quotes. */
+    private final Map<Long, Integer> sentencesByContext = new HashMap<>();
 
     private long patternBytes;
     /**
@@ -118,11 +125,9 @@ public final class PatternMiner {
             if (bytes() > bytesMax) {
                 evictLeastRecentlyUsed();
             }
-            if (hasVersion1Patterns && masker.hasQuotedSentence()) {
-                pattern = matchVersion1(masker.mask(text, start, /* version= */ 1), severity);
-                var _ = masker.mask(text, start);
-            }
-            pattern = (pattern != null ? pattern : matchOrCreate(hash, tokens, severity)).current();
+            pattern = masker.hasQuotedSentence()
+                    ? matchOrCreateQuoted(hash, text, start, severity).current()
+                    : matchOrCreate(hash, tokens, severity).current();
             pattern.addMessageHash(hash);
             patternsByTokenHash.put(hash, pattern);
         }
@@ -133,6 +138,28 @@ public final class PatternMiner {
             pattern = mergeUntilStable(pattern, /* hasNoSimilar= */ false);
         }
         pattern.markUsed(++messageCount);
+        return pattern;
+    }
+
+    /** Mines a quoted sentence word by word, unless a version 1 pattern or its variation shows that it is a value. */
+    private LogPattern matchOrCreateQuoted(long id, String text, int start, int severity) {
+        LogMessageTokens asValue = masker.mask(text, start, /* version= */ 1);
+        long context = SeverityClasses.salt(asValue.hash(), severity);
+        int sentences = sentencesByContext.getOrDefault(context, 0);
+        LogPattern pattern = hasVersion1Patterns ? matchVersion1(asValue, severity) : null;
+        if (pattern == null && sentences >= QUOTED_SENTENCES_MAX && asValue.wordCount() > 0) {
+            pattern = addTokenized(asValue, text, start, severity);
+        }
+        LogMessageTokens tokens = masker.mask(text, start);
+        if (pattern != null) {
+            return pattern;
+        }
+        int countBefore = patterns.size();
+        pattern = matchOrCreate(id, tokens, severity);
+        sentencesByContext.put(context, sentences + patterns.size() - countBefore);
+        if (sentencesByContext.size() > SENTENCE_CONTEXTS_MAX) {
+            sentencesByContext.values().remove(Collections.min(sentencesByContext.values()));
+        }
         return pattern;
     }
 
@@ -202,8 +229,7 @@ public final class PatternMiner {
 
     static long retainedBytes(LogPattern pattern) {
         // The lookup table has one entry per message hash, one for the id, and one per severity class if the template
-        // has
-        // wildcards.
+        // has wildcards.
         return pattern.bytes()
                 + (pattern.messageHashes().length
                                 + (pattern.wildcards() == 0 ? 1L : 1L + Integer.bitCount(pattern.severities())))

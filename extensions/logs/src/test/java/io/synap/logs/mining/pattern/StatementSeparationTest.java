@@ -90,6 +90,15 @@ class StatementSeparationTest {
     }
 
     @Test
+    void quotedFreeTextBecomesAVariable() {
+        Random random = new Random(1);
+        for (int i = 0; i < 400; i++) {
+            project.add("search \"A%1$s b%1$s c%1$s\"".formatted(PatternRegistryFixture.word(random)));
+        }
+        assertThat(project.counts()).hasSizeLessThan(300);
+    }
+
+    @Test
     void sameTextHasOnePatternAtAnyLevel() {
         assertThat(project.add("error", "the disk is 99 % full"))
                 .isEqualTo(project.add("info", "the disk is 7 % full"));
