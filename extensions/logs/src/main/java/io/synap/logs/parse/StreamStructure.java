@@ -179,7 +179,8 @@ final class StreamStructure {
         boolean isOtherLogger = !entry.hasExactTime
                 && !entry.hasNoHeader
                 && nanos + shift <= latest
-                && (Math.abs(shift) <= ZONE_NANOS_MAX || (isDetermined && entry.shape != shape && shift % DAY_NANOS == 0));
+                && (Math.abs(shift) <= ZONE_NANOS_MAX
+                        || (isDetermined && entry.shape != shape && shift % DAY_NANOS == 0));
         // An output buffer or the clock of another host explains a few minutes.
         boolean isFarOff = nanos < earliest - ZONE_STEP_NANOS || nanos > latest + ZONE_STEP_NANOS;
         if (mayBeText(entry) && !isOtherLogger && (isFarOff || entry.hasNoHeader)) {
