@@ -93,6 +93,16 @@ class AnalyzeLogsCommandTest {
     }
 
     @Test
+void numberedAndDatedFilesBelongToTheServiceOfTheirFolder() throws IOException {
+int cut = FAILING.indexOf(START.plusSeconds(500).toString());
+write("api/0.log", FAILING.substring(0, cut));
+write("api/1.log", FAILING.substring(cut));
+write("db/2026-03-01.log", HEALTHY);
+
+assertThat(analyze(folder).out).contains("Likely cause  api:", "api/1.log:401\n").doesNotContain("silence");
+}
+
+@Test
     void healthyLogHasNothingUnusual() throws IOException {
         assertThat(analyze(write("app.log", HEALTHY)).out).endsWith("\nNothing unusual.\n");
     }

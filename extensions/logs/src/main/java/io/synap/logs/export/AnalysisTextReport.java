@@ -106,7 +106,7 @@ final class AnalysisTextReport {
         addParagraph(
                 "Errors",
                 count(report.summary().errors()) + " in all."
-                        + (hasBaseline ? "" : " --baseline FILE shows whether a healthy run has them too."),
+                        + (hasBaseline ? "" : " --baseline FILE compares with a healthy run."),
                 2);
         for (JsonNode pattern : errors) {
             addRow(

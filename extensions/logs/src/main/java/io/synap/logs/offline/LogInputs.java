@@ -1,5 +1,6 @@
 package io.synap.logs.offline;
 
+import java.util.regex.Pattern;
 import io.synap.logs.analysis.signal.ServiceNameResolver;
 import java.io.IOException;
 import java.nio.file.FileSystemLoopException;
@@ -24,6 +25,7 @@ import java.util.stream.StreamSupport;
 /** Expands the arguments of an analysis into files, and names them for {@link ServiceNameResolver}. Stateless. */
 final class LogInputs {
     private static final int FILES_MAX = 20_000;
+private static final Pattern NUMBER_OR_DATE = Pattern.compile("[\\d_-]+(?:\\.[a-z].*)?");
 
     /** @param identity equal for all links to a file */
     private record ListedFile(Path path, Object identity, long bytes) {
@@ -35,18 +37,14 @@ final class LogInputs {
                     attributes.isRegularFile() ? attributes.size() : LogInput.UNKNOWN_SIZE);
         }
 
-        /** The file name with its nearest folders. A folder without letters, such as a date, names no service. */
+        /** The file name with its nearest folders. Numbers and dates, as in api/0.log, name no service. */
         String name(int folders) {
             if (path.equals(LogInput.STANDARD_INPUT)) {
                 return LogInput.STANDARD_INPUT_NAME;
             }
-            List<String> parents = StreamSupport.stream(
-                            path.toAbsolutePath().resolveSibling("").normalize().spliterator(), false)
-                    .map(folder -> folder + "/")
-                    .filter(folder -> folder.chars().anyMatch(Character::isLetter))
-                    .toList();
-            return String.join("", parents.subList(Math.max(0, parents.size() - folders), parents.size()))
-                    + path.getFileName();
+            List<String> parts = StreamSupport.stream(path.toAbsolutePath().normalize().spliterator(), false)
+.map(Path::toString).filter(part -> !NUMBER_OR_DATE.matcher(part).matches()).toList();
+return parts.isEmpty() ? path.toString() : String.join("/", parts.subList(Math.max(0, parts.size() - 1 - folders), parts.size()));
         }
 
         String service() {
