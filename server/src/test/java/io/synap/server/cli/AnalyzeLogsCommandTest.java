@@ -17,11 +17,13 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -93,16 +95,35 @@ class AnalyzeLogsCommandTest {
     }
 
     @Test
-void numberedAndDatedFilesBelongToTheServiceOfTheirFolder() throws IOException {
-int cut = FAILING.indexOf(START.plusSeconds(500).toString());
-write("api/0.log", FAILING.substring(0, cut));
-write("api/1.log", FAILING.substring(cut));
-write("db/2026-03-01.log", HEALTHY);
+    void numberedAndDatedFilesBelongToTheServiceOfTheirFolder() throws IOException {
+        int cut = FAILING.indexOf(START.plusSeconds(500).toString());
+        write("api/0.log", FAILING.substring(0, cut));
+        write("api/1.log", FAILING.substring(cut));
+        write("db/2026-03-01.log", HEALTHY);
 
-assertThat(analyze(folder).out).contains("Likely cause  api:", "api/1.log:401\n").doesNotContain("silence");
-}
+        assertThat(analyze(folder).out)
+                .contains("Likely cause  api:", "api/1.log:401\n")
+                .doesNotContain("silence");
+    }
 
-@Test
+    @Test
+    @Tag("nightly")
+    void floodOfUniqueErrorsDoesNotHideALaterIncident() throws IOException {
+        Random random = new Random(1);
+        for (int part = 1; part <= 12; part++) {
+            write(
+                    "app.log." + part,
+                    log(_ -> "ERROR "
+                            + random.ints(40, 0, 20)
+                                    .mapToObj(i -> "aeioubdgklmnprstv   ".substring(i, i + 1))
+                                    .collect(Collectors.joining())));
+        }
+        write("store.log", FAILING);
+
+        assertThat(analyze(folder).out).contains("Likely cause  store: new error", "store.log:901\n");
+    }
+
+    @Test
     void healthyLogHasNothingUnusual() throws IOException {
         assertThat(analyze(write("app.log", HEALTHY)).out).endsWith("\nNothing unusual.\n");
     }

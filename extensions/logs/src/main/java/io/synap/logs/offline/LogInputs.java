@@ -1,6 +1,5 @@
 package io.synap.logs.offline;
 
-import java.util.regex.Pattern;
 import io.synap.logs.analysis.signal.ServiceNameResolver;
 import java.io.IOException;
 import java.nio.file.FileSystemLoopException;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -25,7 +25,7 @@ import java.util.stream.StreamSupport;
 /** Expands the arguments of an analysis into files, and names them for {@link ServiceNameResolver}. Stateless. */
 final class LogInputs {
     private static final int FILES_MAX = 20_000;
-private static final Pattern NUMBER_OR_DATE = Pattern.compile("[\\d_-]+(?:\\.[a-z].*)?");
+    private static final Pattern NUMBER_OR_DATE = Pattern.compile("[\\d_-]+(?:\\.[a-z].*)?");
 
     /** @param identity equal for all links to a file */
     private record ListedFile(Path path, Object identity, long bytes) {
@@ -42,9 +42,14 @@ private static final Pattern NUMBER_OR_DATE = Pattern.compile("[\\d_-]+(?:\\.[a-
             if (path.equals(LogInput.STANDARD_INPUT)) {
                 return LogInput.STANDARD_INPUT_NAME;
             }
-            List<String> parts = StreamSupport.stream(path.toAbsolutePath().normalize().spliterator(), false)
-.map(Path::toString).filter(part -> !NUMBER_OR_DATE.matcher(part).matches()).toList();
-return parts.isEmpty() ? path.toString() : String.join("/", parts.subList(Math.max(0, parts.size() - 1 - folders), parts.size()));
+            List<String> parts = StreamSupport.stream(
+                            path.toAbsolutePath().normalize().spliterator(), false)
+                    .map(Path::toString)
+                    .filter(part -> !NUMBER_OR_DATE.matcher(part).matches())
+                    .toList();
+            return parts.isEmpty()
+                    ? path.toString()
+                    : String.join("/", parts.subList(Math.max(0, parts.size() - 1 - folders), parts.size()));
         }
 
         String service() {

@@ -99,7 +99,7 @@ public final class AnomalyDetector {
     /** Exceptions from files without timestamps. They are counted but excluded from change detection. */
     private final ServiceSignals undatedExceptions = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
 
-    private final HealthyRun healthyRun = new HealthyRun(SERIES_MAX, limitsReached);
+    private final HealthyRun healthyRun;
     private final ServiceNameResolver serviceNameResolver;
     private final PatternClassifier classifier;
     private long records;
@@ -119,9 +119,12 @@ public final class AnomalyDetector {
             UnaryOperator<String> sourceNames) {
         this.classifier = classifier;
         serviceNameResolver = new ServiceNameResolver(sourceNames);
-        signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limitsReached).withTraces();
+        signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limitsReached)
+                .withTraces()
+                .withReserveForRepeated(patternLookup);
         this.patternLookup = patternLookup;
         this.options = options;
+        healthyRun = new HealthyRun(SERIES_MAX, patternLookup, limitsReached);
         counts = new TimeBucketCounts(patternLookup, limitsReached);
         sessionDetector = new SessionAnomalyDetector(options.session(), options.sensitivity(), limitsReached);
         outlierDetector = new ValueOutlierDetector(options, limitsReached);

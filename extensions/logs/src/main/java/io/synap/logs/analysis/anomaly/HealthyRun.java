@@ -2,6 +2,7 @@ package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
 import io.synap.logs.analysis.signal.LoggedException;
+import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.Collection;
 import java.util.HashMap;
@@ -24,12 +25,14 @@ final class HealthyRun {
     private final ServiceSignals signals;
     private final Map<SignalSeries, Set<String>> words = new HashMap<>();
 
-    HealthyRun(int seriesMax, Set<String> limitsReached) {
-        signals = new ServiceSignals(seriesMax, Long.MIN_VALUE, limitsReached).withTraces();
+    HealthyRun(int seriesMax, PatternLookup patternLookup, Set<String> limitsReached) {
+        signals = new ServiceSignals(seriesMax, Long.MIN_VALUE, limitsReached)
+                .withTraces()
+                .withReserveForRepeated(patternLookup);
     }
 
     static HealthyRun none() {
-        return new HealthyRun(0, Set.of());
+        return new HealthyRun(0, new PatternLookup(Map.of(), Map.of()), Set.of());
     }
 
     void add(Found record, String service) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -147,6 +148,7 @@ final class ServiceSignals {
 
     private int bucketsMax = BUCKETS_MAX;
     private boolean samplesTraces;
+    private Predicate<String> isRepeatedPattern = _ -> false;
     private int seriesCount;
     private long bucketBytes;
 
@@ -160,6 +162,12 @@ final class ServiceSignals {
     /** Also samples traces, which do not expire and therefore do not suit a sliding window. */
     ServiceSignals withTraces() {
         samplesTraces = true;
+        return this;
+    }
+
+    /** Lets repeated problems exceed the series limit by an eighth, so that a flood of unique errors does not hide them. */
+    ServiceSignals withReserveForRepeated(PatternLookup patternLookup) {
+        isRepeatedPattern = patternLookup::isRepeated;
         return this;
     }
 
@@ -358,7 +366,7 @@ final class ServiceSignals {
             case MESSAGE ->
                 observation.exception != null
                                 || observation.record.entry().level().compareTo(LogEntryLevel.WARN) >= 0
-                        ? seriesMax
+                        ? seriesMax + (isRepeatedPattern.test(observation.record.patternId()) ? seriesMax / 8 : 0)
                         : seriesMax / 2;
         };
     }

@@ -48,7 +48,7 @@ public final class AnalysisReportBuilder {
 
     private final List<String> warnings = new ArrayList<>();
     private final Map<LogRecordCounter.Variant, PatternClassification> classificationCache = new HashMap<>();
-    private final LogRecordCounter counter = new LogRecordCounter();
+    private final LogRecordCounter counter;
     private final BottleneckDetector bottleneckDetector;
     private final AnomalyDetector anomalyDetector;
     private final CorrelationDetector correlationDetector;
@@ -66,6 +66,7 @@ public final class AnalysisReportBuilder {
             PatternLookup patternLookup, PatternClassifier classifier, ZoneId zone, UnaryOperator<String> sourceNames) {
         this.patternLookup = patternLookup;
         this.classifier = classifier;
+        counter = new LogRecordCounter(patternLookup);
         correctedIds = classifier.correctedPatternIds().stream().collect(Collectors.groupingBy(patternLookup::idOf));
         bottleneckDetector = new BottleneckDetector(patternLookup);
         correlationDetector = new CorrelationDetector(patternLookup, CorrelationDetector.Options.ERRORS);
@@ -108,7 +109,7 @@ public final class AnalysisReportBuilder {
      * @param partialReason why not all records were added; null if they were
      */
     LogAnalysisAttempt.Result runDetectorsAndBuild(double completion, @Nullable String partialReason) {
-        List<LogRecordCounter.PatternCounts> patterns = counter.patterns(patternLookup);
+        List<LogRecordCounter.PatternCounts> patterns = counter.patterns();
         BottleneckDetector.Result bottleneckResult = bottleneckDetector.result(Integer.MAX_VALUE);
         AnomalyDetector.Result anomalyResult = anomalyDetector.findCauses(Progress.within(DETECTION_TIMEOUT));
         CorrelationDetector.Result correlationResult =

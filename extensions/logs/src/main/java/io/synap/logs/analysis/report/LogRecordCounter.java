@@ -22,6 +22,9 @@ final class LogRecordCounter {
     /** The pattern limit. A pattern takes at most about 2 KB. */
     static final int PATTERNS_MAX = 10_000;
 
+    /** Further patterns with several entries, so that a flood of unique messages does not hide a later incident. */
+    private static final int REPEATED_PATTERNS_RESERVE = 1000;
+
     static final int TEXT_CHARS_MAX = 500;
 
     /** Equals the example length that classification rules read. */
@@ -90,6 +93,7 @@ final class LogRecordCounter {
     /** Records whose patterns were not counted, because there were too many. */
     long uncounted;
 
+    private final PatternLookup patternLookup;
     private final Map<String, PatternCounts> patterns = new HashMap<>();
     private final Map<LogEntryLevel, Long> levels = new EnumMap<>(LogEntryLevel.class);
     private final TimeBucketSums timeBuckets = new TimeBucketSums();
@@ -101,6 +105,10 @@ final class LogRecordCounter {
     private long mined;
 
     private int exceptionVariants;
+
+    LogRecordCounter(PatternLookup patternLookup) {
+        this.patternLookup = patternLookup;
+    }
 
     void add(Found record) {
         ParsedLogEntry entry = record.entry();
@@ -144,11 +152,13 @@ final class LogRecordCounter {
     }
 
     boolean canTrack(String patternId) {
-        return patterns.size() < PATTERNS_MAX || patterns.containsKey(patternId);
+        return patterns.size() < PATTERNS_MAX
+                || patterns.containsKey(patternId)
+                || (patterns.size() < PATTERNS_MAX + REPEATED_PATTERNS_RESERVE && patternLookup.isRepeated(patternId));
     }
 
     /** Returns the patterns with their current templates, most frequent first. */
-    List<PatternCounts> patterns(PatternLookup patternLookup) {
+    List<PatternCounts> patterns() {
         patterns.forEach((id, pattern) -> patternLookup
                 .find(id)
                 .ifPresent(summary -> pattern.template = TextTruncation.truncate(summary.template(), TEXT_CHARS_MAX)));

@@ -22,6 +22,11 @@ public final class PatternLookup {
         return successors.getOrDefault(id, id);
     }
 
+    /** Whether the pattern is known to have several entries. */
+    public boolean isRepeated(String id) {
+        return find(id).filter(pattern -> pattern.count() > 1).isPresent();
+    }
+
     /** Empty if the pattern was evicted, or is not committed yet. Its records still have a template. */
     public Optional<PatternSummary> find(String id) {
         return Optional.ofNullable(patterns.get(idOf(id)));
