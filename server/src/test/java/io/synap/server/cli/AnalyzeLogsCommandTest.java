@@ -124,6 +124,17 @@ class AnalyzeLogsCommandTest {
     }
 
     @Test
+    void longEvidenceKeepsItsReason() throws IOException {
+        terminal = TERMINAL;
+        standardInput = failingWith("cannot save:\n\t" + "context ".repeat(40) + "disk is full")
+                .getBytes(UTF_8);
+
+        assertThat(analyze("-").out)
+                .containsSubsequence("cannot save: context", "…", "disk is full\n")
+                .doesNotContainPattern(".{81}");
+    }
+
+    @Test
     void healthyLogHasNothingUnusual() throws IOException {
         assertThat(analyze(write("app.log", HEALTHY)).out).endsWith("\nNothing unusual.\n");
     }

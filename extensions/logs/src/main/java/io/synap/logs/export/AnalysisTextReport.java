@@ -149,8 +149,9 @@ final class AnalysisTextReport {
     }
 
     private void renderFurtherFindings() {
+        int rowsMax = FINDING_ROWS - (report.summary().limitsReached().isEmpty() ? 0 : PARAGRAPH_ROWS_MAX);
         int shown = 1;
-        for (; shown < report.anomalies().size() && rows.size() < FINDING_ROWS; shown++) {
+        for (; shown < report.anomalies().size() && rows.size() < rowsMax; shown++) {
             AnomalyFinding finding = report.anomalies().get(shown);
             JsonNode json = document.at("/result/anomalies").path(shown);
             rows.add("");
@@ -160,7 +161,8 @@ final class AnalysisTextReport {
                             + (isLoggedTime(finding.fromMs()) ? ", " + valueFormat.time(finding.fromMs()) : ""),
                     1);
             addRow("", ReportValueFormat.location(json));
-            addParagraph("", json.at("/location/message").asText(finding.explanation()), 1);
+            String message = json.at("/location/message").asText(finding.explanation());
+            addParagraph("", json.at("/change/exception").asText(message), 1);
         }
         long hidden = report.summary().anomalies() - shown;
         if (hidden > 0) {
@@ -198,12 +200,18 @@ final class AnalysisTextReport {
             if (rest.length() > textColumns) {
                 int space = rest.lastIndexOf(' ', textColumns);
                 part = row == rowsMax
-                        ? TextTruncation.abridge(rest, textColumns - 1)
+                        ? abridge(rest)
                         : TextTruncation.truncate(rest, space > textColumns / 2 ? space : textColumns);
             }
             addRow(row == 1 ? label : "", part);
             rest = rest.substring(part.length()).strip();
         }
+    }
+
+    /** Cuts out the middle, because a log line starts with its header and ends with its reason. */
+    private String abridge(String text) {
+        String head = TextTruncation.abridge(text, textColumns / 3);
+        return head + text.substring(text.length() - textColumns + head.length());
     }
 
     /** Adds the text in full, unless it is empty. Control characters, which a terminal would interpret, become spaces. */

@@ -18,6 +18,7 @@ import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.worker.OfflineLogMiner;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.LogFileReader;
+import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogRecord;
@@ -31,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -267,10 +269,21 @@ public final class OfflineAnalysis {
         item.withObjectProperty("location")
                 .put("file", input.displayPath())
                 .put(file != null && file.isExport ? "entry" : "line", batch.lineOf(index))
-                .put(
-                        "message",
-                        TextTruncation.abridge(
-                                entry.message().isBlank() ? entry.body() : entry.message(), MESSAGE_CHARS_MAX));
+                .put("message", TextTruncation.abridge(messageOf(entry), MESSAGE_CHARS_MAX));
+    }
+
+    /** A message that is empty or ends with a colon continues in the entry's further lines. */
+    private static String messageOf(ParsedLogEntry entry) {
+        String message = entry.message().strip();
+        if (!message.isEmpty() && !message.endsWith(":")) {
+            return message;
+        }
+        return LogStreamParser.unwrap(entry.body())
+                .lines()
+                .skip(message.isEmpty() ? 0 : 1)
+                .map(String::strip)
+                .collect(Collectors.joining(" ", message + " ", ""))
+                .strip();
     }
 
     private static String describe(List<Path> paths) {
@@ -280,6 +293,7 @@ public final class OfflineAnalysis {
 
     private static List<String> summarize(List<Problem> problems) {
         List<String> texts = problems.stream()
+                .sorted(Comparator.comparing(problem -> problem.input.isBaseline()))
                 .limit(NAMED_PROBLEMS_MAX)
                 .map(problem -> TextTruncation.line(problem.input.displayPath()) + ": " + problem.text)
                 .collect(Collectors.toCollection(ArrayList::new));
