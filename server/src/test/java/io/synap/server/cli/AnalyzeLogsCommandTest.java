@@ -154,9 +154,9 @@ class AnalyzeLogsCommandTest {
     @Test
     void baselineInsideTheFolderIsNotAnalysed() throws IOException {
         write("app.log", FAILING);
-        Path baseline = write("good/app.log", HEALTHY);
+        write("good/app.log", HEALTHY);
 
-        assertThat(analyze(folder, "--baseline", baseline.getParent()).out)
+        assertThat(analyze(folder, "--baseline", folder.resolve("good")).out)
                 .startsWith("Read          1,000 lines in 1 file");
     }
 

@@ -163,7 +163,7 @@ final class LogInputs {
                 return FileVisitResult.CONTINUE;
             }
 
-            /** An HTML file may be the report of an earlier run. */
+            // An HTML file may be the report of an earlier run.
             private boolean isIgnored(Path path) {
                 String name = String.valueOf(path.getFileName());
                 return !path.equals(root) && (name.startsWith(".") || name.endsWith(".html"));

@@ -31,7 +31,7 @@ final class SalvagingInputStream extends InputStream {
                 return count;
             }
 
-            /** A file channel would seek, which fails on a pipe. */
+            // A file channel would seek, which fails on a pipe.
             @Override
             public int available() {
                 return 0;
