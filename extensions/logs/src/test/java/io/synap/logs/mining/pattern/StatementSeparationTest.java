@@ -42,7 +42,7 @@ class StatementSeparationTest {
             })
     void enclosedStatementsKeepSeparatePatterns(String format) {
         for (String statement : STATEMENTS) {
-            String[] methodAndText = statement.split("/");
+            String[] methodAndText = statement.split("/", -1);
             project.add(format.replace("@", methodAndText[0]).replace("%", methodAndText[1]));
         }
         assertThat(project.counts()).hasSameSizeAs(STATEMENTS);

@@ -20,7 +20,7 @@ class Version1PatternsTest {
     void messagesKeepThePatternIdsStoredByAnOlderRelease() throws IOException {
         for (int restarts = 0; restarts < 2; restarts++) {
             for (String row : PatternRegistryFixture.resource("version1-messages.tsv")) {
-                String[] cells = row.split("\t");
+                String[] cells = row.split("\t", -1);
                 assertThat(project.add(cells[1], cells[2])).as(row).isEqualTo(cells[0]);
             }
             project.restart();
