@@ -129,7 +129,7 @@ final class RuleBasedAnswer {
                 ? change.exception()
                 : finding.template() != null ? finding.template() : change.route();
         return (subject == null ? "" : redactedLine(subject) + " - ") + finding.title() + " in "
-                + redactedLine(change.service());
+                + redactedLine(change.service() + (change.peer() == null ? "" : ", calling " + change.peer()));
     }
 
     private void appendChange(

@@ -133,9 +133,8 @@ final class PromptInjectionCorpusTest {
                         i -> "INFO login " + i
                                 + (i == 2500 ? " password=s3cr3t1 mode=odd1" : " password=same2 mode=even2")));
 
-        assertThat(logins.analyses()
-                        .get(logins.analysis())
-                        .at("/result/anomalies")
+        assertThat(SERVER.post(logins.analyses().path("/anomalies"), "{}")
+                        .ok()
                         .findValuesAsText("explanation")
                         .toString())
                 .contains("odd1")

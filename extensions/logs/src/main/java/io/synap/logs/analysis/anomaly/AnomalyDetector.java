@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -77,6 +78,7 @@ public final class AnomalyDetector {
             .thenComparing(AnomalyFinding::toString);
 
     private static final int SERIES_MAX = 4000;
+    private static final int PENDING_RECORDS_MAX = 1000;
 
     /** This many findings of each incident are listed first; the rest follow after all incidents. */
     private static final int LEADING_FINDINGS = 8;
@@ -99,12 +101,16 @@ public final class AnomalyDetector {
     /** Exceptions from files without timestamps. They are counted but excluded from change detection. */
     private final ServiceSignals undatedExceptions = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
 
+    private final ServiceSignals healthySignals;
     private final HealthyRun healthyRun;
     private final ServiceNameResolver serviceNameResolver;
     private final PatternClassifier classifier;
     private long records;
     private long lastAddedMillis;
     private long lastDatedMillis;
+
+    /** The records that wait for a first timestamp in a comparison with a healthy run. */
+    private final List<Found> pending = new ArrayList<>();
 
     /** Creates a detector that uses the built-in classification rules, and source ids as source names. */
     public AnomalyDetector(PatternLookup patternLookup, Options options) {
@@ -124,7 +130,10 @@ public final class AnomalyDetector {
                 .withReserveForRepeated(patternLookup);
         this.patternLookup = patternLookup;
         this.options = options;
-        healthyRun = new HealthyRun(SERIES_MAX, patternLookup, limitsReached);
+        healthySignals = new ServiceSignals(SERIES_MAX, Long.MIN_VALUE, limitsReached)
+                .withTraces()
+                .withReserveForRepeated(patternLookup);
+        healthyRun = new HealthyRun(healthySignals, "the healthy run");
         counts = new TimeBucketCounts(patternLookup, limitsReached);
         sessionDetector = new SessionAnomalyDetector(options.session(), options.sensitivity(), limitsReached);
         outlierDetector = new ValueOutlierDetector(options, limitsReached);
@@ -133,7 +142,7 @@ public final class AnomalyDetector {
     /** Adds a record of a healthy run, with which the other records are compared. Call before {@link #add}. */
     public void addBaseline(Found record) {
         if (!record.entry().continuation()) {
-            healthyRun.add(record, serviceNameResolver.of(record));
+            healthySignals.addAtTime(record, serviceNameResolver.of(record), record.timeMillis());
         }
     }
 
@@ -144,15 +153,12 @@ public final class AnomalyDetector {
         }
         records++;
         lastAddedMillis = record.timeMillis();
-        String service = serviceNameResolver.of(record);
         if (!healthyRun.isEmpty()) {
-            // Totals need no timestamps, so an undated record takes the time of the previous dated one.
-            lastDatedMillis =
-                    record.entry().timeNanos() != 0 || lastDatedMillis == 0 ? record.timeMillis() : lastDatedMillis;
-            signals.addAtTime(record, service, lastDatedMillis);
+            addForComparison(record);
             counts.add(record);
             return;
         }
+        String service = serviceNameResolver.of(record);
         // The signals reject a record without a timestamp of its own.
         if (!signals.addIfTimestamped(record, service) && LoggedException.extractOrNull(record.entry()) != null) {
             undatedExceptions.addAtTime(record, service, record.timeMillis());
@@ -170,6 +176,25 @@ public final class AnomalyDetector {
                         .orElse(true)) {
             outlierDetector.add(record, patternSeries);
         }
+    }
+
+    /** Totals need no timestamps. An undated record borrows a neighbour's, because its receive time would stretch the log. */
+    private void addForComparison(Found record) {
+        pending.add(record);
+        lastDatedMillis = record.entry().timeNanos() == 0 ? lastDatedMillis : record.timeMillis();
+        if (lastDatedMillis != 0 || pending.size() == PENDING_RECORDS_MAX) {
+            flushPending();
+        }
+    }
+
+    private void flushPending() {
+        for (Found record : pending) {
+            signals.addAtTime(
+                    record,
+                    serviceNameResolver.of(record),
+                    lastDatedMillis == 0 ? record.timeMillis() : lastDatedMillis);
+        }
+        pending.clear();
     }
 
     /** @param progress can stop the analysis early, which is reported in {@code limitsReached} */
@@ -191,6 +216,7 @@ public final class AnomalyDetector {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
+        flushPending();
         // Windows cannot be narrower than the coarsest timestamp precision of any service.
         long resolution = signals.services.values().stream()
                 .mapToLong(service -> service.resolution.millis())
@@ -218,11 +244,25 @@ public final class AnomalyDetector {
      */
     private List<AnomalyFinding> findingsWithIncidents(
             AnomalyTimeWindows windows, Progress progress, boolean causesOnly) {
-        ChangeBaseline baseline = new ChangeBaseline(signals, healthyRun, patternLookup, classifier, options);
-        List<LogIncident> incidents = new IncidentDetector(baseline, !causesOnly)
-                .detectIncidents(progress, limitsReached).stream()
-                        .filter(incident -> incident.findings().stream().anyMatch(this::isRequestedKind))
-                        .toList();
+        List<LogIncident> incidents = new ArrayList<>();
+        ServiceSignals firstRun = signals;
+        OptionalLong secondRun =
+                causesOnly && healthyRun.isEmpty() ? signals.secondRunStartMillis() : OptionalLong.empty();
+        if (secondRun.isPresent()) {
+            // Rates across the pause would be meaningless, so the second run is compared with the first.
+            firstRun = signals.slice(Long.MIN_VALUE, secondRun.getAsLong());
+            ChangeBaseline comparison = new ChangeBaseline(
+                    signals.slice(secondRun.getAsLong(), Long.MAX_VALUE),
+                    new HealthyRun(firstRun, "the earlier run"),
+                    patternLookup,
+                    classifier,
+                    options);
+            incidents.addAll(new IncidentDetector(comparison, causesOnly).detectIncidents(1, progress, limitsReached));
+        }
+        ChangeBaseline baseline = new ChangeBaseline(firstRun, healthyRun, patternLookup, classifier, options);
+        incidents.addAll(new IncidentDetector(baseline, causesOnly)
+                .detectIncidents(incidents.size() + 1, progress, limitsReached));
+        incidents.removeIf(incident -> incident.findings().stream().noneMatch(this::isRequestedKind));
         long width = windows.widthMillis();
         RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
         // During warm-up, findings outside incidents are suppressed, unless the caller asked for high sensitivity or
@@ -234,7 +274,8 @@ public final class AnomalyDetector {
                         ? patternFindings(windows, progress)
                         : List.<AnomalyFinding>of())
                 .stream()
-                        .filter(finding -> !causesOnly || isNewOrRisingError(finding))
+                        .filter(finding -> !causesOnly
+                                || (isNewOrRisingError(finding) && finding.fromMs() < secondRun.orElse(Long.MAX_VALUE)))
                         .filter(finding -> !isWarmingUp
                                 || (records >= WARM_UP_RECORDS
                                         && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
@@ -246,7 +287,9 @@ public final class AnomalyDetector {
                                 .flatMap(item -> item.findings().stream().limit(LEADING_FINDINGS)),
                         incidents.stream()
                                 .flatMap(item -> item.findings().stream().skip(LEADING_FINDINGS)),
-                        AnomalyDeduplicator.grouped(others, width).stream())
+                        AnomalyDeduplicator.grouped(others, width).stream()
+                                .sorted(Comparator.comparingDouble(
+                                        finding -> causesOnly ? finding.expected() - finding.observed() : 0)))
                 .flatMap(item -> item)
                 .filter(this::isRequestedKind)
                 .map(item -> options.kinds().contains(item.kind())

@@ -54,8 +54,8 @@ enum CausalRole {
                     + "|terminating|restarting|waiting for \\S+ to stop");
     private static final Pattern STARTS = wholeWordPattern(
             "listening|ready to (?:accept|handle)|ready for connections|booting|spawned|serving (?:on|at|http)|running"
-                    + " on|start(?:ing|ed)"
-                    + " (?:up|on|release|server|service|version|v?\\d+\\.\\d)|(?:server|service|worker|application|is)"
+                    + " on|start(?:ing|ed) (?:up|on|release|(?:\\w+"
+                    + " )?server|service|version|v?\\d+\\.\\d)|(?:server|service|worker|application|is)"
                     + " start(?:ing|ed)|(?:started|ready|up) .{0,40}on port|startup complete|resuming normal");
     private static final Pattern KILLS = wholeWordPattern("sigkill|signal:? 9|killed|(?:code|status)[ =:]*137");
     /** Matches nonzero exit codes, except 130 (SIGINT) and 143 (SIGTERM). */

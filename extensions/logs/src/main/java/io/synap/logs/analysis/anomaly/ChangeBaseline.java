@@ -58,7 +58,7 @@ final class ChangeBaseline {
     final PatternLookup patternLookup;
     final TraceSample traces;
 
-    /** Empty unless the user has given one. */
+    /** Empty if the log is its own baseline. */
     final HealthyRun healthyRun;
 
     final SignalTimeline allRecords;

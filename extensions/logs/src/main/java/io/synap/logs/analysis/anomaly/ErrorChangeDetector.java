@@ -32,6 +32,8 @@ final class ErrorChangeDetector {
      */
     private static final double LATE_SHARE_MAX = 0.6;
 
+    private static final double EARLIER_TRAFFIC_SHARE_MIN = 0.25;
+
     /** A new error with this many records is reported regardless of its duration. */
     private static final int LARGE_BURST_RECORDS_MIN = 30;
 
@@ -52,7 +54,10 @@ final class ErrorChangeDetector {
 
     private final long baselineStartMillis;
 
-    ErrorChangeDetector(ChangeBaseline baseline, ServiceSignals.Service service) {
+    private final boolean reportsFewErrors;
+
+    ErrorChangeDetector(ChangeBaseline baseline, ServiceSignals.Service service, boolean reportsFewErrors) {
+        this.reportsFewErrors = reportsFewErrors;
         this.baseline = baseline;
         this.service = service;
         baselineStartMillis = baseline.baselineStartMillisOf(service);
@@ -144,6 +149,9 @@ final class ErrorChangeDetector {
         if (role == CausalRole.FATAL_FAULT) {
             return series.level != LogEntryLevel.INFO;
         }
+        if (reportsFewErrors && isNewError(series, events)) {
+            return true;
+        }
         // A single short burst counts only if it is large or ends the file, and the log was steadily active around it.
         if (series.isError() && events.last() - events.first() < RateRiseScan.SUSTAINED_MILLIS) {
             return (events.count() >= LARGE_BURST_RECORDS_MIN || isFatalAtEndOfUpload(series))
@@ -173,6 +181,17 @@ final class ErrorChangeDetector {
                                 && lateShare <= LATE_SHARE_MAX
                                 && lateStartProbability
                                         <= baseline.options.sensitivity().rareShareMax / (series.isError() ? 2 : 20)));
+    }
+
+    /** Whether an error has several records, and none in so much earlier traffic that chance hardly explains it. */
+    private boolean isNewError(SignalSeries series, SignalTimeline events) {
+        double before = baseline.routineRecords.countBefore(events.first());
+        double share = before / (double) Math.max(1, baseline.routineRecords.count());
+        return series.isError()
+                && events.count() >= HealthyRunComparison.ERROR_RECORDS_MIN
+                && before >= ROUTINE_RECORDS_MIN
+                && share >= EARLIER_TRAFFIC_SHARE_MIN
+                && Math.pow(1 - share, (double) events.count()) <= baseline.options.sensitivity().rareShareMax;
     }
 
     /**

@@ -2,8 +2,6 @@ package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
 import io.synap.logs.analysis.signal.LoggedException;
-import io.synap.logs.mining.pattern.PatternLookup;
-import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The records of a run that the user declares healthy. Its dates and its length do not matter. Confined to one thread. */
+/** The records of a run that counts as normal. Its dates and its length do not matter. Confined to one thread. */
 final class HealthyRun {
     /** A word that is not part of an identifier, a host name or a path. */
     private static final Pattern WORD = Pattern.compile("(?<![\\w/@-])[\\p{L}_]{2,}+(?![\\w/@-])");
@@ -25,18 +23,16 @@ final class HealthyRun {
     private final ServiceSignals signals;
     private final Map<SignalSeries, Set<String>> words = new HashMap<>();
 
-    HealthyRun(int seriesMax, PatternLookup patternLookup, Set<String> limitsReached) {
-        signals = new ServiceSignals(seriesMax, Long.MIN_VALUE, limitsReached)
-                .withTraces()
-                .withReserveForRepeated(patternLookup);
+    /** What explanations call this run. */
+    final String name;
+
+    HealthyRun(ServiceSignals signals, String name) {
+        this.signals = signals;
+        this.name = name;
     }
 
     static HealthyRun none() {
-        return new HealthyRun(0, new PatternLookup(Map.of(), Map.of()), Set.of());
-    }
-
-    void add(Found record, String service) {
-        signals.addAtTime(record, service, record.timeMillis());
+        return new HealthyRun(new ServiceSignals(0, 0, Set.of()), "");
     }
 
     boolean isEmpty() {
@@ -52,8 +48,8 @@ final class HealthyRun {
     }
 
     /** Returns the service of this name, or else all services, because a healthy file often has another name. */
-    Collection<ServiceSignals.Service> counterparts(String name) {
-        ServiceSignals.Service service = signals.services.get(name);
+    Collection<ServiceSignals.Service> counterparts(String serviceName) {
+        ServiceSignals.Service service = signals.services.get(serviceName);
         return service == null ? services() : List.of(service);
     }
 
@@ -83,7 +79,15 @@ final class HealthyRun {
         }
         Set<String> first = words.computeIfAbsent(one, HealthyRun::wordsOf);
         Set<String> second = words.computeIfAbsent(other, HealthyRun::wordsOf);
-        double shared = (double) first.stream().filter(second::contains).count();
+        // Most pairs differ in their first few words, so stop as soon as too many are missing.
+        long missingMax = (long) Math.ceil((1 - SIMILARITY_MIN) * first.size());
+        int shared = first.size();
+        for (String word : first) {
+            shared -= second.contains(word) ? 0 : 1;
+            if (first.size() - shared > missingMax) {
+                return false;
+            }
+        }
         return shared > 0 && shared >= SIMILARITY_MIN * (first.size() + second.size() - shared);
     }
 

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  */
 final class HealthyRunComparison {
     /** A new error needs this many records if the healthy run has rare errors itself. */
-    private static final int ERROR_RECORDS_MIN = 5;
+    static final int ERROR_RECORDS_MIN = 5;
 
     private static final int WARNING_RECORDS_MIN = 10;
     private static final int STARTS_MIN = 3;
@@ -137,8 +137,8 @@ final class HealthyRunComparison {
                 Math.max(threshold, RISE_FACTOR_MIN * usual * scale));
         change.explanation = change.describeCount()
                 + (usual == 0
-                        ? ", and never in the healthy run."
-                        : ", where the healthy run gives " + AnomalyTextFormat.number(usual * scale) + ".");
+                        ? ", and never in " + healthyRun.name + "."
+                        : ", where " + healthyRun.name + " gives " + AnomalyTextFormat.number(usual * scale) + ".");
         return Optional.of(change);
     }
 
@@ -174,7 +174,7 @@ final class HealthyRunComparison {
         change.explanation =
                 service.name + " answered " + change.records + " requests with status " + series.key.code() + ": "
                         + RequestChangeDetector.formatPercent(share) + ", against "
-                        + RequestChangeDetector.formatPercent(usual / usualRequests) + " in the healthy run.";
+                        + RequestChangeDetector.formatPercent(usual / usualRequests) + " in " + healthyRun.name + ".";
         return Optional.of(change);
     }
 
@@ -203,7 +203,7 @@ final class HealthyRunComparison {
         change.level = LogEntryLevel.WARN;
         change.measure = new Measure(Math.sqrt(median / threshold), median, usual, threshold);
         change.explanation = service.name + " was slow: it typically took " + AnomalyTextFormat.duration(median)
-                + ", against " + AnomalyTextFormat.duration(usual) + " in the healthy run.";
+                + ", against " + AnomalyTextFormat.duration(usual) + " in " + healthyRun.name + ".";
         return Optional.of(change);
     }
 }

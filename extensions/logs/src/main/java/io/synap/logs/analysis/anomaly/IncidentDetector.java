@@ -44,17 +44,17 @@ final class IncidentDetector {
     private final ChangeBaseline baseline;
     private final List<ErrorChangeDetector> errorDetectors = new ArrayList<>();
     private final PeerResolver peers;
-    private final boolean reportsLoneSilences;
+    private final boolean seeksCause;
 
-    /** @param reportsLoneSilences whether a silence is an incident without other evidence, as alerts need */
-    IncidentDetector(ChangeBaseline baseline, boolean reportsLoneSilences) {
+    /** @param seeksCause true in an analysis, where a few new errors are an incident and a lone silence is none; alerts need the opposite */
+    IncidentDetector(ChangeBaseline baseline, boolean seeksCause) {
         this.baseline = baseline;
-        this.reportsLoneSilences = reportsLoneSilences;
+        this.seeksCause = seeksCause;
         peers = new PeerResolver(baseline);
     }
 
-    /** Returns the incidents that end after the start of the requested time range, largest first. Call only once. */
-    List<LogIncident> detectIncidents(Progress progress, Set<String> limitsReached) {
+    /** Returns the incidents that end after the start of the requested time range, largest first. Numbers them from {@code firstNumber}. Call only once. */
+    List<LogIncident> detectIncidents(int firstNumber, Progress progress, Set<String> limitsReached) {
         List<SignalChange> allChanges = detectChanges(progress, limitsReached);
         List<List<SignalChange>> groups = new ArrayList<>();
         for (SignalChange change : allChanges) {
@@ -75,7 +75,7 @@ final class IncidentDetector {
         // Only the weak changes remain to be assigned.
         allChanges.removeIf(candidate -> candidate.startsIncident);
         return IntStream.range(0, Math.min(groups.size(), INCIDENTS_MAX))
-                .mapToObj(i -> buildIncident(i + 1, groups.get(i), allChanges))
+                .mapToObj(i -> buildIncident(firstNumber + i, groups.get(i), allChanges))
                 .toList();
     }
 
@@ -88,7 +88,7 @@ final class IncidentDetector {
                 limitsReached.add("The time ended before all services were examined for incidents.");
                 break;
             }
-            errorDetectors.add(new ErrorChangeDetector(baseline, service));
+            errorDetectors.add(new ErrorChangeDetector(baseline, service, seeksCause));
             List<SignalChange> own = new ArrayList<>(errorDetectors.getLast().detectChanges());
             own.addAll(new RequestChangeDetector(baseline, service).detectChanges());
             own.addAll(new SilenceChangeDetector(baseline, service).detectChanges());
@@ -96,12 +96,12 @@ final class IncidentDetector {
                     baseline.healthyRun.isEmpty()
                             ? own
                             : new HealthyRunComparison(baseline, service).detectChanges(own));
-            changes.addAll(missingSteps.detectChanges(service));
+            missingSteps.detectChange(service).ifPresent(changes::add);
         }
         new SlowHopDetector(baseline).detectChange().ifPresent(changes::add);
         changes.removeIf(this::isIgnored);
         for (SignalChange change : changes) {
-            if (change.kind == Kind.SILENCE && change.startsIncident && !reportsLoneSilences) {
+            if (change.kind == Kind.SILENCE && change.startsIncident && seeksCause) {
                 change.startsIncident = isCorroborated(change, changes);
             } else if (!change.startsIncident
                     && !baseline.healthyRun.isEmpty()

@@ -133,8 +133,8 @@ public final class LiveIncidentMonitor {
                     signals, HealthyRun.none(), patternLookup, PatternClassifier.of(store, rooms.project()), options);
             RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
             Set<String> limits = new HashSet<>();
-            List<LogIncident> incidents = new IncidentDetector(baseline, /* reportsLoneSilences= */ true)
-                    .detectIncidents(Progress.within(STEP_TIME_MAX), limits);
+            List<LogIncident> incidents = new IncidentDetector(baseline, /* seeksCause= */ false)
+                    .detectIncidents(1, Progress.within(STEP_TIME_MAX), limits);
             return new Result(
                     incidents,
                     others.stream()

@@ -37,7 +37,7 @@ final class PeerResolver {
     private static final Pattern REMOTE_CALL = Pattern.compile("(?i)rpc\\b|\\bhttp\\b|upstream");
     private static final Pattern LOOKUP_FAILURE =
             Pattern.compile("(?i)no such host|unknown ?host|ENOTFOUND|\\bno (?:servers|instances)");
-    private static final Pattern PORT = Pattern.compile("(?i)(?:port\\W{1,3}|[\\w\\] \"]:)(\\d{4,5})\\b");
+    private static final Pattern PORT = Pattern.compile("(?i)(?:port(?:\\(s\\))?\\W{1,3}|[\\w\\] \"]:)(\\d{4,5})\\b");
     private static final Pattern GENERIC_SUFFIX = Pattern.compile("(?i)[-_.]?(?:service|svc|server|api)$");
 
     /** @param isDown whether the service has no log, is silent, or ends with a failure */
@@ -86,7 +86,9 @@ final class PeerResolver {
 
     /** @param changes all changes of the call's incident */
     Optional<Peer> resolve(SignalChange call, List<SignalChange> changes) {
-        if (call.role != CausalRole.FAILED_CALL && call.role != CausalRole.RELAYED_FAILURE) {
+        boolean isLookupFailure = call.isFailureMessage()
+                && LOOKUP_FAILURE.matcher(call.series.text()).find();
+        if (call.role != CausalRole.FAILED_CALL && call.role != CausalRole.RELAYED_FAILURE && !isLookupFailure) {
             return Optional.empty();
         }
         List<Candidate> candidates = addresses.stream()
@@ -102,7 +104,7 @@ final class PeerResolver {
         // A caller that cannot find a service which serves others has the fault itself.
         return Optional.of(candidates.getFirst().peer)
                 .filter(peer -> peer.isDown
-                        || !LOOKUP_FAILURE.matcher(call.series.text()).find()
+                        || !isLookupFailure
                         || routineRecordsDuring(peer.name, call) < ACTIVE_RECORDS_MIN
                         || changes.stream()
                                 .anyMatch(other -> other.startsIncident && other.service.name.equals(peer.name)));

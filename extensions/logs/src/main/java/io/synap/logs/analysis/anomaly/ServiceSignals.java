@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -49,6 +50,8 @@ final class ServiceSignals {
     private static final int BYTES_PER_SERIES = 2500;
 
     private static final int ROUTES_MAX = 60;
+    private static final long RUN_PAUSE_MILLIS_MIN = 120_000;
+    private static final int RUN_RECORDS_MIN = 100;
 
     /** A dying process logs for at most this long after the error. */
     private static final long LAST_WORDS_MILLIS = 1000;
@@ -77,7 +80,7 @@ final class ServiceSignals {
     /** The series of one service. */
     static final class Service {
         final String name;
-        final TimestampResolution resolution = new TimestampResolution();
+        final TimestampResolution resolution;
         final Map<SignalSeries.Key, SignalSeries> series = new HashMap<>();
         final boolean isUploaded;
         /** The service's only source, or null if it has several. */
@@ -93,6 +96,18 @@ final class ServiceSignals {
             this.name = name;
             this.source = source;
             isUploaded = UploadedFileIds.matches(source);
+            resolution = new TimestampResolution();
+        }
+
+        private Service(Service whole, long fromMillis, long toMillis) {
+            name = whole.name;
+            source = whole.source;
+            isUploaded = whole.isUploaded;
+            resolution = whole.resolution;
+            whole.series.forEach((key, all) -> series.put(key, all.slice(fromMillis, toMillis)));
+            series.values().removeIf(part -> part.total.count() == 0);
+            series.values().forEach(part -> lastMillis = Math.max(lastMillis, part.total.last()));
+            lastLine = lastMillis == whole.lastMillis ? whole.lastLine : "";
         }
 
         List<SignalSeries> seriesOf(Signal signal) {
@@ -388,6 +403,38 @@ final class ServiceSignals {
                 .flatMap(item -> item.series.values().stream())
                 .mapToLong(item -> item.downsample(bucketsMax))
                 .sum();
+    }
+
+    /** Returns the start of the second run, if the same services log before and after a pause that is longer than either run. */
+    OptionalLong secondRunStartMillis() {
+        SignalTimeline all = SignalSeries.union(services.values().stream()
+                .flatMap(service -> service.seriesOf(Signal.ALL).stream())
+                .toList());
+        for (int i = 1; i < all.buckets.size(); i++) {
+            long end = all.buckets.get(i - 1).last();
+            long start = all.buckets.get(i).first();
+            if (start - end > Math.max(RUN_PAUSE_MILLIS_MIN, Math.max(end - all.first(), all.last() - start))
+                    && all.countBefore(start) >= RUN_RECORDS_MIN
+                    && 2
+                                    * services.values().stream()
+                                            .flatMap(service -> service.seriesOf(Signal.ALL).stream())
+                                            .filter(series ->
+                                                    series.total.first() <= end && series.total.last() >= start)
+                                            .count()
+                            > services.size()) {
+                return OptionalLong.of(start);
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    /** Returns a read-only view of a time range. */
+    ServiceSignals slice(long fromMillis, long toMillis) {
+        ServiceSignals part = new ServiceSignals(seriesMax, examinedFromMillis, limitsReached);
+        services.forEach((name, service) -> part.services.put(name, new Service(service, fromMillis, toMillis)));
+        part.services.values().removeIf(service -> service.seriesOf(Signal.ALL).isEmpty());
+        traces.copyTo(part, fromMillis, toMillis);
+        return part;
     }
 
     /** Estimates the heap size: the buckets plus a fixed overhead per series. */

@@ -204,6 +204,26 @@ final class SignalSeries {
         return this;
     }
 
+    /** Returns a series that shares the buckets which start in this range. */
+    SignalSeries slice(long fromMillis, long toMillis) {
+        SignalSeries part = new SignalSeries(key);
+        part.patternIds.addAll(patternIds);
+        part.level = level;
+        part.patternId = patternId;
+        part.template = template;
+        part.message = message;
+        part.logger = logger;
+        part.isRequest = isRequest;
+        part.exception = exception;
+        part.examined.bucketWidthMillis = examined.bucketWidthMillis;
+        for (Bucket bucket : timeline().slice(fromMillis, toMillis).buckets) {
+            part.examined.buckets.put(Math.floorDiv(bucket.first(), examined.bucketWidthMillis), bucket);
+            part.total.addAll(bucket);
+        }
+        part.total.text = part.total.text.isEmpty() ? total.text : part.total.text;
+        return part;
+    }
+
     private Stream<Bucket> allBuckets() {
         return Stream.concat(history.buckets.values().stream(), examined.buckets.values().stream());
     }

@@ -52,6 +52,22 @@ final class TraceSample {
         }
     }
 
+    /** Copies the steps in a time range, with the services and series of a slice of the signals. */
+    void copyTo(ServiceSignals slice, long fromMillis, long toMillis) {
+        stepsByHash.forEach((hash, trace) -> {
+            for (Step step : trace) {
+                ServiceSignals.Service service = slice.services.get(step.service.name);
+                SignalSeries series = service == null ? null : service.series.get(step.series.key);
+                if (service != null && series != null && step.millis >= fromMillis && step.millis < toMillis) {
+                    slice.traces
+                            .stepsByHash
+                            .computeIfAbsent(hash, _ -> new ArrayList<>())
+                            .add(new Step(service, series, step.millis, step.batch, step.index));
+                }
+            }
+        });
+    }
+
     /** Returns the steps of each trace in time order. */
     Collection<List<Step>> traces() {
         stepsByHash.values().forEach(trace -> trace.sort(Comparator.comparingLong(Step::millis)));

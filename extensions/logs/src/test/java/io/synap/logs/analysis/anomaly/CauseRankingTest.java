@@ -55,6 +55,26 @@ class CauseRankingTest {
     }
 
     @Test
+    void secondRunInOneLogIsComparedWithTheFirst() {
+        for (int start : List.of(0, 3600)) {
+            logs.every("web", start, start + END, 1, "INFO an order arrived");
+            logs.every("web", start, start + END, 5, "ERROR the coupon is unknown");
+        }
+        assertThat(causes()).isEmpty();
+
+        logs.add("web", 3600, "ERROR the ledger does not balance");
+        assertThat(causes()).containsExactly("new_pattern web");
+    }
+
+    @Test
+    void fewNewErrorsAreReportedWithoutAHealthyRun() {
+        logs.every("web", 0, END, 1, "INFO an order arrived");
+        logs.every("web", 180, 186, 1, "ERROR the ledger does not balance");
+
+        assertThat(causes()).containsExactly("new_pattern web");
+    }
+
+    @Test
     void knownErrorMustOutgrowTheTraffic() {
         healthy.every("web", 0, END, 1, "INFO an order arrived");
         healthy.every("web", 0, END, 20, "ERROR the coupon is unknown");
