@@ -270,12 +270,11 @@ public final class AnomalyDetector {
         boolean isWarmingUp = baseline.endMillis - baseline.startMillis < WARM_UP_MILLIS
                 && options.sensitivity() != AnomalySensitivity.HIGH
                 && options.kinds().size() == Kind.values().length;
-        List<AnomalyFinding> others = (healthyRun.isEmpty()
+        List<AnomalyFinding> others = (healthyRun.isEmpty() && secondRun.isEmpty()
                         ? patternFindings(windows, progress)
                         : List.<AnomalyFinding>of())
                 .stream()
-                        .filter(finding -> !causesOnly
-                                || (isNewOrRisingError(finding) && finding.fromMs() < secondRun.orElse(Long.MAX_VALUE)))
+                        .filter(finding -> !causesOnly || isNewOrRisingError(finding))
                         .filter(finding -> !isWarmingUp
                                 || (records >= WARM_UP_RECORDS
                                         && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))

@@ -83,11 +83,12 @@ final class CauseRanking {
             for (Step step : trace) {
                 SignalChange failure = bySeries.get(step.series());
                 if (failure != null && step.millis() >= failure.fromMillis && step.millis() < failure.toMillis) {
-                    // A caller can time out before its peer logs the reason, so a call to a known peer is no origin.
-                    origin = origin == null && failure.peer == null ? step : origin;
-                    records.add(Map.entry(
-                            step.series(),
-                            origin != null && origin.service() != step.service() && origin.millis() < step.millis()));
+                    origin = origin == null ? step : origin;
+                    // A caller can time out before its peer logs the reason.
+                    boolean isVictim = origin.service() != step.service()
+                            && origin.millis() < step.millis()
+                            && !bySeries.getOrDefault(origin.series(), failure).isCallTo(failure);
+                    records.add(Map.entry(step.series(), isVictim));
                 }
             }
         }

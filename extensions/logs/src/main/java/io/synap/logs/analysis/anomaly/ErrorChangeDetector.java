@@ -190,6 +190,7 @@ final class ErrorChangeDetector {
         return series.isError()
                 && events.count() >= HealthyRunComparison.ERROR_RECORDS_MIN
                 && before >= ROUTINE_RECORDS_MIN
+                && events.first() - baselineStartMillis >= 2 * RateRiseScan.BASELINE_MILLIS_MIN
                 && share >= EARLIER_TRAFFIC_SHARE_MIN
                 && Math.pow(1 - share, (double) events.count()) <= baseline.options.sensitivity().rareShareMax;
     }

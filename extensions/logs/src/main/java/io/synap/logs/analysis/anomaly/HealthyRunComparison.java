@@ -4,9 +4,11 @@ import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
 import io.synap.logs.analysis.anomaly.ServiceSignals.Service;
 import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
+import io.synap.logs.analysis.signal.LoggedException;
 import io.synap.logs.parse.LogEntryLevel;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -57,8 +59,11 @@ final class HealthyRunComparison {
     /** @param ownChanges the changes against the service's own earlier time, which date an onset more exactly than totals */
     List<SignalChange> detectChanges(List<SignalChange> ownChanges) {
         List<SignalChange> changes = new ArrayList<>();
-        service.seriesOf(Signal.MESSAGE)
-                .forEach(series -> compareMessage(series).ifPresent(changes::add));
+        service.seriesOf(Signal.MESSAGE).stream()
+                .collect(Collectors.groupingBy(
+                        HealthyRunComparison::messageKey, LinkedHashMap::new, Collectors.toList()))
+                .values()
+                .forEach(group -> compareMessage(group).ifPresent(changes::add));
         service.seriesOf(Signal.STATUS).forEach(series -> compareStatus(series).ifPresent(changes::add));
         service.seriesOf(Signal.DURATION).stream()
                 .filter(series -> series.key.route().isEmpty())
@@ -67,8 +72,9 @@ final class HealthyRunComparison {
                 .forEach(bands -> compareDurations(bands).ifPresent(changes::add));
         for (SignalChange own : ownChanges) {
             boolean isReportedAsNew = changes.stream()
-                    .anyMatch(other ->
-                            other.series == own.series && other.kind == Kind.NEW_PATTERN && other.startsIncident);
+                    .anyMatch(other -> messageKey(other.series).equals(messageKey(own.series))
+                            && other.kind == Kind.NEW_PATTERN
+                            && other.startsIncident);
             if (!isReportedAsNew && exceedsHealthyRun(own)) {
                 changes.removeIf(other -> !ownChanges.contains(other)
                         && (other.series == own.series
@@ -108,12 +114,25 @@ final class HealthyRunComparison {
                         >= baseline.options.sensitivity().logOdds(1);
     }
 
-    private Optional<SignalChange> compareMessage(SignalSeries series) {
+    /** Identifies an exception by its message, whichever frame has thrown it. */
+    private static SignalSeries.Key messageKey(SignalSeries series) {
+        LoggedException exception = series.exception;
+        return series.key.signal() != Signal.MESSAGE
+                        || exception == null
+                        || exception.origin().isEmpty()
+                ? series.key
+                : new SignalSeries.Key(
+                        Signal.MESSAGE, "", series.patternId, series.level + " " + exception.headline(), 0);
+    }
+
+    private Optional<SignalChange> compareMessage(List<SignalSeries> group) {
+        SignalSeries series = group.getFirst();
         CausalRole role = baseline.role(series);
         if (role == CausalRole.ROUTINE || role == CausalRole.RECONFIGURATION) {
             return Optional.empty();
         }
-        SignalTimeline events = baseline.recordsNotExplainedByRestart(service, series);
+        SignalTimeline events = new SignalTimeline(
+                group.stream().flatMap(each -> baseline.recordsNotExplainedByRestart(service, each).buckets.stream()));
         double usual = total(alike(counterparts, series));
         double count = (double) events.count();
         boolean differs = role == CausalRole.START
@@ -129,7 +148,7 @@ final class HealthyRunComparison {
         double threshold = recordsMin(series, role);
         change.startsIncident = !change.isBackground
                 && (role.isFailure() || role == CausalRole.START || series.isError())
-                && total(alike(List.of(service), series)) - (double) series.total.count() + count >= threshold;
+                && total(alike(List.of(service), series)) - total(group) + count >= threshold;
         change.measure = new Measure(
                 Math.sqrt(Math.max(1, count / threshold)),
                 count,

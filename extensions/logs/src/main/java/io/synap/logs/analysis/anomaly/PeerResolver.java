@@ -37,6 +37,7 @@ final class PeerResolver {
     private static final Pattern REMOTE_CALL = Pattern.compile("(?i)rpc\\b|\\bhttp\\b|upstream");
     private static final Pattern LOOKUP_FAILURE =
             Pattern.compile("(?i)no such host|unknown ?host|ENOTFOUND|\\bno (?:servers|instances)");
+    private static final Pattern ANSWERED = Pattern.compile("(?i)internal ?server ?error");
     private static final Pattern PORT = Pattern.compile("(?i)(?:port(?:\\(s\\))?\\W{1,3}|[\\w\\] \"]:)(\\d{4,5})\\b");
     private static final Pattern GENERIC_SUFFIX = Pattern.compile("(?i)[-_.]?(?:service|svc|server|api)$");
 
@@ -136,7 +137,9 @@ final class PeerResolver {
                 && own.stream()
                         .anyMatch(other ->
                                 other.isSilentServer() && other.fromMillis <= call.fromMillis && other.overlaps(call));
-        if (points > 0 ? isGone || isSilent : canBeMeant && (isGone || hangs)) {
+        if (points > 0
+                ? isGone || isSilent
+                : canBeMeant && (isGone || hangs) && !ANSWERED.matcher(message).find()) {
             // A service that is down beats one whose stem merely occurs in the message.
             points += DOWN_POINTS + QUIET_POINTS;
         } else if (points > 0 && isQuiet(address.service)) {

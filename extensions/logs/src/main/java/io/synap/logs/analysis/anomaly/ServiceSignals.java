@@ -52,6 +52,7 @@ final class ServiceSignals {
     private static final int ROUTES_MAX = 60;
     private static final long RUN_PAUSE_MILLIS_MIN = 120_000;
     private static final int RUN_RECORDS_MIN = 100;
+    private static final double STRAY_SHARE_MAX = 0.02;
 
     /** A dying process logs for at most this long after the error. */
     private static final long LAST_WORDS_MILLIS = 1000;
@@ -410,10 +411,16 @@ final class ServiceSignals {
         SignalTimeline all = SignalSeries.union(services.values().stream()
                 .flatMap(service -> service.seriesOf(Signal.ALL).stream())
                 .toList());
+        // A few stray records, as from a process that outlives the runs, do not lengthen a run.
+        long strays = (long) (STRAY_SHARE_MAX * (double) all.count());
+        long first = all.bucketAtRank(strays).first();
+        long last = all.bucketAtRank(all.count() - 1 - strays).last();
         for (int i = 1; i < all.buckets.size(); i++) {
             long end = all.buckets.get(i - 1).last();
             long start = all.buckets.get(i).first();
-            if (start - end > Math.max(RUN_PAUSE_MILLIS_MIN, Math.max(end - all.first(), all.last() - start))
+            if (start - end > Math.max(RUN_PAUSE_MILLIS_MIN, Math.max(end - first, last - start))
+                    && first <= end
+                    && start <= last
                     && all.countBefore(start) >= RUN_RECORDS_MIN
                     && 2
                                     * services.values().stream()
