@@ -274,7 +274,7 @@ public final class AnomalyDetector {
                         ? patternFindings(windows, progress)
                         : List.<AnomalyFinding>of())
                 .stream()
-                        .filter(finding -> !causesOnly || isNewOrRisingError(finding))
+                        .filter(finding -> !causesOnly || isNewOrRisingError(finding, routineFilter))
                         .filter(finding -> !isWarmingUp
                                 || (records >= WARM_UP_RECORDS
                                         && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
@@ -297,8 +297,8 @@ public final class AnomalyDetector {
                 .toList();
     }
 
-    private static boolean isNewOrRisingError(AnomalyFinding finding) {
-        return finding.concernsErrorPattern()
+    private static boolean isNewOrRisingError(AnomalyFinding finding, RoutineFindingFilter routineFilter) {
+        return (finding.concernsErrorPattern() || routineFilter.isFailureWithoutLevel(finding))
                 && (finding.kind() == Kind.NEW_PATTERN
                         || (finding.kind() == Kind.FREQUENCY && finding.observed() > finding.expected()))
                 && !LoggedException.isStackFrame(String.valueOf(finding.template()));

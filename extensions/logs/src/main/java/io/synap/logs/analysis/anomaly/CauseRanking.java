@@ -47,8 +47,8 @@ final class CauseRanking {
     private static final double BACKGROUND_PENALTY = 2;
     private static final double TRACE_VICTIM_PENALTY = 2;
 
-    /** The weight of a failed call that is the only evidence of a service being down. */
-    private static final double DOWN_PEER_WEIGHT = 5.5;
+    /** The weight of a failed call to a service that is down or logs failures itself. */
+    private static final double FAILING_PEER_WEIGHT = 5.5;
 
     /** A failed call ranks at least this far below the best failure of its peer. */
     private static final double CALLER_MARGIN = 0.1;
@@ -124,16 +124,17 @@ final class CauseRanking {
 
     /** Scores how likely a change is the incident's cause. */
     double score(SignalChange change) {
-        boolean reportsDownPeer = change.peer != null
-                && change.peer.isDown()
+        boolean reportsFailingPeer = change.peer != null
+                && (change.peer.isDown()
+                        || changes.stream().anyMatch(other -> change.isCallTo(other) && other.explainsFailedCalls()))
                 && changes.stream()
                         .noneMatch(other -> change.isCallTo(other) && other.role == CausalRole.SILENT_SERVICE);
         double score =
-                (reportsDownPeer && change.role == CausalRole.FAILED_CALL ? DOWN_PEER_WEIGHT : change.role.weight)
+                (reportsFailingPeer && change.role == CausalRole.FAILED_CALL ? FAILING_PEER_WEIGHT : change.role.weight)
                         - lateStartPenalty(change);
         // Higher statistical significance earns a small logarithmic bonus.
         score += change.kind == Kind.LATENCY ? 0 : Math.min(EVIDENCE_BONUS_MAX, Math.log(change.measure.score()) / 5);
-        if (!reportsDownPeer && changes.stream().anyMatch(other -> other.startsIncident && change.isCallTo(other))) {
+        if (!reportsFailingPeer && changes.stream().anyMatch(other -> other.startsIncident && change.isCallTo(other))) {
             score -= FAILED_CALL_TARGET_WEIGHT;
         }
         boolean isSymptom = change.kind == Kind.SILENCE || change.kind == Kind.LATENCY || change.kind == Kind.STATUS;

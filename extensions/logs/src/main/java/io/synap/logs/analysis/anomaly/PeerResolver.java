@@ -164,7 +164,8 @@ final class PeerResolver {
     /** Whether the service has a far smaller share of the routine records than in the healthy run. */
     private boolean isQuiet(String name) {
         HealthyRun healthyRun = baseline.healthyRun;
-        return Service.count(Stream.ofNullable(examined.get(name)).toList(), Signal.ROUTINE)
+        Service service = examined.get(name);
+        return (service == null ? 0 : Service.count(List.of(service), Signal.ROUTINE))
                         * Service.count(healthyRun.services(), Signal.ROUTINE)
                 < QUIET_SHARE_MAX
                         * Service.count(healthyRun.counterparts(name), Signal.ROUTINE)

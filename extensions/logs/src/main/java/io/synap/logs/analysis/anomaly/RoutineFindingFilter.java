@@ -2,6 +2,7 @@ package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
+import io.synap.logs.parse.LogEntryLevel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,6 +52,14 @@ final class RoutineFindingFilter {
         return finding.kind() == Kind.FREQUENCY
                 && finding.observed() > finding.expected()
                 && isExplainedByRestarts(finding, finding.threshold());
+    }
+
+    /** Whether the pattern has no level, as in syslog files, and its text reports a failure. */
+    boolean isFailureWithoutLevel(AnomalyFinding finding) {
+        return series(finding).stream()
+                .anyMatch(series -> series.key.signal() == Signal.MESSAGE
+                        && series.level == LogEntryLevel.UNKNOWN
+                        && baseline.role(series).isFailure());
     }
 
     private boolean isRareClientError(AnomalyFinding finding) {
