@@ -100,7 +100,8 @@ final class SignalChange {
     }
 
     boolean explainsFailedCalls() {
-        return endsLog() || (startsIncident && isFailureMessage());
+        boolean isRepeatedNewError = kind == Kind.NEW_PATTERN && series.isError() && !isBackground && records > 1;
+        return endsLog() || (isFailureMessage() && (startsIncident || isRepeatedNewError));
     }
 
     /** Returns the start of a sentence, such as "shop logged this exception 3 times in 5 s". */
