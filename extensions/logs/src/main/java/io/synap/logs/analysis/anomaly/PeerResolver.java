@@ -37,7 +37,8 @@ final class PeerResolver {
     private static final Pattern REMOTE_CALL = Pattern.compile("(?i)rpc\\b|\\bhttp\\b|upstream");
     private static final Pattern LOOKUP_FAILURE =
             Pattern.compile("(?i)no such host|unknown ?host|ENOTFOUND|\\bno (?:servers|instances)");
-    private static final Pattern PORT = Pattern.compile("(?i)(?:port\\W{1,3}|[\\w\\] \"]:)(\\d{4,5})\\b");
+    private static final Pattern ANSWERED = Pattern.compile("(?i)internal ?server ?error");
+    private static final Pattern PORT = Pattern.compile("(?i)(?:port(?:\\(s\\))?\\W{1,3}|[\\w\\] \"]:)(\\d{4,5})\\b");
     private static final Pattern GENERIC_SUFFIX = Pattern.compile("(?i)[-_.]?(?:service|svc|server|api)$");
 
     /** @param isDown whether the service has no log, is silent, or ends with a failure */
@@ -86,7 +87,9 @@ final class PeerResolver {
 
     /** @param changes all changes of the call's incident */
     Optional<Peer> resolve(SignalChange call, List<SignalChange> changes) {
-        if (call.role != CausalRole.FAILED_CALL && call.role != CausalRole.RELAYED_FAILURE) {
+        boolean isLookupFailure = call.isFailureMessage()
+                && LOOKUP_FAILURE.matcher(call.series.text()).find();
+        if (call.role != CausalRole.FAILED_CALL && call.role != CausalRole.RELAYED_FAILURE && !isLookupFailure) {
             return Optional.empty();
         }
         List<Candidate> candidates = addresses.stream()
@@ -102,7 +105,7 @@ final class PeerResolver {
         // A caller that cannot find a service which serves others has the fault itself.
         return Optional.of(candidates.getFirst().peer)
                 .filter(peer -> peer.isDown
-                        || !LOOKUP_FAILURE.matcher(call.series.text()).find()
+                        || !isLookupFailure
                         || routineRecordsDuring(peer.name, call) < ACTIVE_RECORDS_MIN
                         || changes.stream()
                                 .anyMatch(other -> other.startsIncident && other.service.name.equals(peer.name)));
@@ -134,7 +137,9 @@ final class PeerResolver {
                 && own.stream()
                         .anyMatch(other ->
                                 other.isSilentServer() && other.fromMillis <= call.fromMillis && other.overlaps(call));
-        if (points > 0 ? isGone || isSilent : canBeMeant && (isGone || hangs)) {
+        if (points > 0
+                ? isGone || isSilent
+                : canBeMeant && (isGone || hangs) && !ANSWERED.matcher(message).find()) {
             // A service that is down beats one whose stem merely occurs in the message.
             points += DOWN_POINTS + QUIET_POINTS;
         } else if (points > 0 && isQuiet(address.service)) {
@@ -159,7 +164,8 @@ final class PeerResolver {
     /** Whether the service has a far smaller share of the routine records than in the healthy run. */
     private boolean isQuiet(String name) {
         HealthyRun healthyRun = baseline.healthyRun;
-        return Service.count(Stream.ofNullable(examined.get(name)).toList(), Signal.ROUTINE)
+        Service service = examined.get(name);
+        return (service == null ? 0 : Service.count(List.of(service), Signal.ROUTINE))
                         * Service.count(healthyRun.services(), Signal.ROUTINE)
                 < QUIET_SHARE_MAX
                         * Service.count(healthyRun.counterparts(name), Signal.ROUTINE)
