@@ -58,6 +58,11 @@ final class EventSequence {
         return json.append("\"}").toString().getBytes(StandardCharsets.US_ASCII);
     }
 
+    /** Continues with the event of this number. */
+    void seek(long sequence) {
+        nextSequence = sequence;
+    }
+
     byte[] next() {
         return fill(new byte[BYTES]);
     }

@@ -76,6 +76,8 @@ final class PerformanceTargets {
             absolute("history.capacity.read.resident", 1024),
             absolute("history.capacity.restart", 5000),
             absolute("history.capacity.restart.growth", 2),
+            absolute("history.small-rooms.disk", 1.5),
+            absolute("history.small-rooms.restart", 15_000),
             ratio("history.append.without-history.throughput", 0.75),
             ratio("history.append.kafka.throughput", 1.0),
             ratio("history.read.cold.nats-jetstream.throughput", 2),

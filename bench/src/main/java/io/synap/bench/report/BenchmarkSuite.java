@@ -116,6 +116,8 @@ public enum BenchmarkSuite {
           Rooms have a `memory_bytes` of 16 MB, and all servers sync each second. Only Synap compresses. Generator and
           peers are those of [the streams](benchmarks-stream.md).
         - **capacity**: one room, with `memory.max` 512 MB. Peak memory is `VmHWM`. A restart follows a clean stop.
+        - **small-rooms**: `XADD` to 20,000 rooms in turn, which gives the smallest files, with `memory.max` 256 MB and
+          `persistence.history.room_memory_bytes` 1 MB. The data folder includes snapshots and log, in whole disk blocks.
         - **append**: a round is a tenth of the events. The room *without history* trims to 16 MB. Kafka gets each pipeline
           as one record batch.
         - **read**: one consumer, with `XRANGE COUNT 500` or as an ordered push consumer of NATS. *Cold* follows the

@@ -21,6 +21,7 @@ import io.synap.bench.history.HistoryCapacityBenchmark;
 import io.synap.bench.history.HistoryIsolationBenchmark;
 import io.synap.bench.history.HistoryReadBenchmark;
 import io.synap.bench.history.HistoryRooms;
+import io.synap.bench.history.SmallRoomsBenchmark;
 import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.loops.EventLoopScalingBenchmark;
 import io.synap.bench.pubsub.NatsPubSubProtocol;
@@ -389,6 +390,7 @@ public final class BenchSuiteRegistry {
         List<BenchmarkTarget<BrokerBenchClient>> readers = plan.targets(sealed);
         plan.peer("nats").ifPresent(targetAdder(readers, "NATS JetStream", EventSequenceClients.JETSTREAM));
         plan.add("capacity", new HistoryCapacityBenchmark())
+                .add("small-rooms", new SmallRoomsBenchmark())
                 .add("append", new HistoryAppendBenchmark(appenders))
                 .add("read", new HistoryReadBenchmark(readers))
                 .add("get", new HistoryIsolationBenchmark());

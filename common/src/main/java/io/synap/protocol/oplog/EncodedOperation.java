@@ -62,6 +62,9 @@ public final class EncodedOperation {
         if (type == OperationType.QUEUE_PUBLISH && hasFlag(operation, OperationFlags.OVERSHOOTS)) {
             return OperationType.QUEUE_OVERSHOOT_LEVEL;
         }
+        if (type == OperationType.ROOM_SEAL && StreamOperationCodec.sealsLastChunk(operation)) {
+            return OperationType.LAST_CHUNK_SEAL_LEVEL;
+        }
         // Databases other than 0 need feature level 2.
         return Math.max(database(operation) != 0 ? 2 : 1, OperationType.featureLevel(type));
     }

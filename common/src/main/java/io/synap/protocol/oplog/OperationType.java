@@ -234,6 +234,9 @@ public final class OperationType {
     /** The feature level of a QUEUE_PUBLISH with {@link OperationFlags#OVERSHOOTS}. */
     public static final int QUEUE_OVERSHOOT_LEVEL = 8;
 
+    /** The feature level from which a seal can include the last chunk of a room. */
+    static final int LAST_CHUNK_SEAL_LEVEL = 8;
+
     private OperationType() {}
 
     /** Whether the type is an operation or image item of shard migration. */

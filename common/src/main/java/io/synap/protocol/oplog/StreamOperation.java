@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * ROOM_REMOVE     i32 number of ids, ids: i64 millis, i64 number
  * ROOM_SET_ID     i64 millis, i64 number, i64 entriesAdded (-1: unchanged), i64 and i64 the greatest removed
  *                 id (0-0: unchanged)
- * ROOM_SEAL       i64 epoch, i64 firstOffset, i64 lastOffset, file
+ * ROOM_SEAL       i64 epoch, i64 firstOffset (complemented if it includes the last chunk), i64 lastOffset, file
  * ROOM_RESEAL     i64 epoch, i64 firstOffset, source file, target file
  * file            the id of a history file: i64 high, i64 low
  * trim            u8 by (Trim.By; nothing follows NOTHING), u8 approximate, i64 bound, i64 number of the
@@ -198,15 +198,21 @@ public sealed interface StreamOperation extends Operation {
 
     /**
      * Seals the oldest in-memory chunks of events into an immutable history file on disk. It changes nothing if the
-     * room has another epoch (it was recreated) or is compacted. The last chunk is never sealed.
+     * room has another epoch (it was recreated) or is compacted.
      *
      * @param firstOffset the required base offset of the first in-memory chunk, which makes the operation
      *     idempotent
      * @param lastOffset the highest offset that may be sealed
      * @param fileId the id of the history file
+     * @param includesLastChunk whether the room's last chunk may be sealed too, which needs feature level 8
      */
-    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId fileId)
-            implements StreamOperation {}
+    record Seal(
+            Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId fileId, boolean includesLastChunk)
+            implements StreamOperation {
+        public Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId fileId) {
+            this(room, epoch, firstOffset, lastOffset, fileId, /* includesLastChunk= */ false);
+        }
+    }
 
     /**
      * Replaces a history file with a copy without the fields of removed events. It changes nothing if the room does not

@@ -80,7 +80,7 @@ public final class StreamOperationCodec {
             case Seal seal -> {
                 writer.begin(OperationType.ROOM_SEAL, seal.room())
                         .putLong(seal.epoch())
-                        .putLong(seal.firstOffset())
+                        .putLong(seal.includesLastChunk() ? ~seal.firstOffset() : seal.firstOffset())
                         .putLong(seal.lastOffset());
                 writeFileId(seal.fileId(), writer);
             }
@@ -117,6 +117,20 @@ public final class StreamOperationCodec {
     /** Whether a ROOM_CONFIGURE has the setting memoryBytes. */
     static boolean setsMemoryBytes(long operation) {
         return (RawMemory.getByte(EncodedOperation.valueAddress(operation) + 1) & SETS_MEMORY_BYTES) != 0;
+    }
+
+    /**
+     * Whether a ROOM_SEAL includes the room's last chunk. Its complemented offset matches no chunk in an earlier
+     * release, which therefore cannot write fewer events under the same file id.
+     */
+    static boolean sealsLastChunk(long operation) {
+        return RawMemory.getLong(EncodedOperation.valueAddress(operation) + Long.BYTES) < 0;
+    }
+
+    private static Seal readSeal(Bytes room, OperationBodyReader body) {
+        long epoch = body.getLong();
+        long first = body.getLong();
+        return new Seal(room, epoch, first < 0 ? ~first : first, body.getLong(), readFileId(body), first < 0);
     }
 
     private static void writeFileId(HistoryFileId fileId, OperationWriter writer) {
@@ -201,8 +215,7 @@ public final class StreamOperationCodec {
             case OperationType.ROOM_SET_ID ->
                 new SetId(room, body.getLong(), body.getLong(), body.getLong(), body.getLong(), body.getLong());
             // Sealing moves events to a history file on disk. Fields: epoch, firstOffset, lastOffset, file id.
-            case OperationType.ROOM_SEAL ->
-                new Seal(room, body.getLong(), body.getLong(), body.getLong(), readFileId(body));
+            case OperationType.ROOM_SEAL -> readSeal(room, body);
             // Resealing rewrites a history file. Fields: epoch, firstOffset, source file id, target file id.
             case OperationType.ROOM_RESEAL ->
                 new Reseal(room, body.getLong(), body.getLong(), readFileId(body), readFileId(body));

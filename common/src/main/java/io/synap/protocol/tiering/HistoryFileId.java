@@ -2,6 +2,7 @@ package io.synap.protocol.tiering;
 
 import java.util.HexFormat;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record HistoryFileId(long high, long low) {
     private static final int HALF_DIGITS = 16;
+    private static final Pattern NAME = Pattern.compile("[0-9a-f]{32}");
 
     /** @param random must not repeat the numbers of another process */
     public static HistoryFileId random(RandomGenerator random) {
@@ -18,7 +20,7 @@ public record HistoryFileId(long high, long low) {
 
     /** The inverse of {@link #toString}; null for any other text. */
     public static @Nullable HistoryFileId parse(String text) {
-        if (!text.matches("[0-9a-f]{32}")) {
+        if (!NAME.matcher(text).matches()) {
             return null;
         }
         return new HistoryFileId(

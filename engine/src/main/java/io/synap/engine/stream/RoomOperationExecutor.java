@@ -416,6 +416,7 @@ final class RoomOperationExecutor {
     private void finishRemoval(StreamRoom room, long count, OperationOutcome outcome) {
         retention.rescheduleAgeTrim(room);
         chunks.freeDropped();
+        store.historyFiles.candidates.onRoomChanged(room);
         outcome.setNumber(count);
         outcome.markApplied(room.epoch);
     }

@@ -50,11 +50,9 @@ final class RoomSealExecutor {
         this.fileTable = fileTable;
     }
 
-    /** Whether a room has sealing enabled, and has enough events before its last chunk for a history file. */
-    static boolean isSealable(StreamRoom room) {
-        return room.config.memoryBytes() != 0
-                && !room.config.compacted()
-                && room.unsealedBytes() > ShardHistory.FILE_BYTES_MIN
+    /** Whether a room has enough events before its last chunk for a history file of regular size. */
+    static boolean fillsRegularFile(StreamRoom room) {
+        return room.unsealedBytes() > ShardHistory.FILE_BYTES_MIN
                 && room.unsealedBytes() - room.chunk(room.chunkCount() - 1).bytes >= ShardHistory.FILE_BYTES_MIN;
     }
 
@@ -64,23 +62,36 @@ final class RoomSealExecutor {
      */
     static @Nullable Seal planSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
         long excess = room.unsealedBytes() - keepBytes;
-        if (excess <= 0 || !isSealable(room)) {
+        if (excess <= 0 || !fillsRegularFile(room)) {
             return null;
         }
         // Seal the excess, but at least half of the memory allowance, within the size limits of a file.
         long bytes =
                 Math.clamp(Math.max(excess, keepBytes / 2), ShardHistory.FILE_BYTES_MIN, ShardHistory.FILE_BYTES_MAX);
-        List<StreamEventChunk> oldestChunks = oldestChunks(room, Long.MAX_VALUE, bytes);
-        long lastOffset = StoredStreamEvent.offset(oldestChunks.getLast().lastEvent());
-        return new Seal(Bytes.of(room.name()), room.epoch, oldestChunks.getFirst().baseOffset, lastOffset, fileId);
+        return planOldestChunks(room, bytes, fileId, /* includesLastChunk= */ false);
     }
 
-    /** Returns the oldest in-memory chunks that fit into one history file, excluding the room's last chunk. */
-    private static List<StreamEventChunk> oldestChunks(StreamRoom room, long lastOffset, long bytesMax) {
+    /** Plans the seal of about this many bytes of a room that has a chunk to seal. */
+    static Seal planOldestChunks(StreamRoom room, long bytes, HistoryFileId fileId, boolean includesLastChunk) {
+        List<StreamEventChunk> oldestChunks = oldestChunks(room, Long.MAX_VALUE, bytes, includesLastChunk);
+        long lastOffset = StoredStreamEvent.offset(oldestChunks.getLast().lastEvent());
+        return new Seal(
+                Bytes.of(room.name()),
+                room.epoch,
+                oldestChunks.getFirst().baseOffset,
+                lastOffset,
+                fileId,
+                includesLastChunk);
+    }
+
+    /** Returns the oldest in-memory chunks that fit into one history file. */
+    private static List<StreamEventChunk> oldestChunks(
+            StreamRoom room, long lastOffset, long bytesMax, boolean includesLastChunk) {
         List<StreamEventChunk> oldestChunks = new ArrayList<>();
         long bytes = 0;
         int events = 0;
-        for (int at = room.sealedChunks; at < room.chunkCount() - 1 && bytes < bytesMax; at++) {
+        int end = room.chunkCount() - (includesLastChunk ? 0 : 1);
+        for (int at = room.sealedChunks; at < end && bytes < bytesMax; at++) {
             StreamEventChunk chunk = room.chunk(at);
             events += chunk.count();
             if (events > SealedHistoryFile.EVENTS_MAX
@@ -149,8 +160,10 @@ final class RoomSealExecutor {
      * Moves the chunks in an offset range to a history file. Returns false if the plan no longer matches the room, or
      * the file id is in use.
      */
-    private boolean trySeal(StreamRoom room, long firstOffset, long lastOffset, HistoryFileId id) {
-        List<StreamEventChunk> oldestChunks = oldestChunks(room, lastOffset, CONTENT_BYTES_MAX);
+    private boolean trySeal(StreamRoom room, long encodedFirstOffset, long lastOffset, HistoryFileId id) {
+        boolean includesLastChunk = encodedFirstOffset < 0;
+        long firstOffset = includesLastChunk ? ~encodedFirstOffset : encodedFirstOffset;
+        List<StreamEventChunk> oldestChunks = oldestChunks(room, lastOffset, CONTENT_BYTES_MAX, includesLastChunk);
         if (room.config.compacted()
                 || oldestChunks.isEmpty()
                 || oldestChunks.getFirst().baseOffset != firstOffset
@@ -163,6 +176,7 @@ final class RoomSealExecutor {
             store.dropChunk(room, room.sealedChunks);
         }
         fileTable.add(room, file);
+        fileTable.candidates.onRoomChanged(room);
         chunks.freeDropped(oldestChunks.size(), file.count());
         return true;
     }

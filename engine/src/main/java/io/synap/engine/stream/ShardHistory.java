@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +25,11 @@ import org.jspecify.annotations.Nullable;
  * the store. Resealing rewrites a file to erase the fields of removed events.
  */
 public final class ShardHistory {
-    /** The minimum size of the events in a history file. */
+    /** The minimum size of the events in a regular history file. */
     public static final int FILE_BYTES_MIN = 256 << 10;
+
+    /** The minimum size of the events in a small history file, which is written only when memory is full. */
+    static final int SMALL_FILE_BYTES_MIN = 4 << 10;
 
     /** A history file ends with the chunk that reaches this size. */
     public static final int FILE_BYTES_MAX = 4 << 20;
@@ -93,12 +97,12 @@ public final class ShardHistory {
         fileTable.candidates.onSealableChange(listener);
     }
 
-    /** Whether a sealable room may be above its {@code memoryBytes}. Only {@link #sealable} resets it. From any thread. */
+    /** Whether a sealable room may be above its {@code memoryBytes}. Only {@link #dueRooms} resets it. From any thread. */
     public boolean isSealDue() {
         return fileTable.candidates.isDue();
     }
 
-    /** Whether {@link #sealable} may return any room; false is certain. Thread-safe. */
+    /** Whether {@link #largestSealable} may return a room; false is certain. Thread-safe. */
     public boolean hasSealable() {
         return fileTable.candidates.hasSealable();
     }
@@ -108,12 +112,38 @@ public final class ShardHistory {
         return fileTable.candidates.hasResealable();
     }
 
+    /** Sets the {@code memoryBytes} of the rooms that have none, including existing rooms. */
+    public void setDefaultMemoryBytes(ToLongFunction<StreamRoom> bytes) {
+        fileTable.defaultMemoryBytes = bytes;
+        streamStore.roomIndex().all().forEach(fileTable.candidates::onRoomChanged);
+    }
+
+    /** Returns a room's own {@code memoryBytes}, or else the default; 0 if its events stay in memory. */
+    public long memoryBytes(StreamRoom room) {
+        return fileTable.memoryBytes(room);
+    }
+
+    /** Returns the rooms of all databases that are above their {@link #memoryBytes}, and fill a regular file. */
+    public List<StreamRoom> dueRooms() {
+        return fileTable.candidates.due();
+    }
+
+    /** Returns the room whose seal frees about the most memory, even if it is below its limit; null if there is none. */
+    public @Nullable StreamRoom largestSealable() {
+        return fileTable.candidates.largest();
+    }
+
     /**
-     * Returns the rooms of all databases that have sealing enabled and enough in-memory events for a history file, even
-     * if they are below their limit.
+     * Estimates the size of {@link #largestSealable}, which is below {@link #FILE_BYTES_MIN} unless it fills a regular
+     * file. Thread-safe.
      */
-    public List<StreamRoom> sealable() {
-        return fileTable.candidates.sealable();
+    public long largestSealableBytes() {
+        return fileTable.candidates.largestBytes();
+    }
+
+    /** Estimates the memory that sealing all rooms would free. Thread-safe. */
+    public long sealableBytes() {
+        return fileTable.candidates.totalBytes();
     }
 
     /** Returns the rooms of all databases with a history file that still contains the fields of removed events. */
@@ -127,7 +157,12 @@ public final class ShardHistory {
      * {@code keepBytes} in memory, or too little for a file.
      */
     public @Nullable Seal nextSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
-        return RoomSealExecutor.planSeal(room, keepBytes, fileId);
+        return memoryBytes(room) == 0 ? null : RoomSealExecutor.planSeal(room, keepBytes, fileId);
+    }
+
+    /** Returns the operation that seals a room with its last chunk. The room must have an event in memory. */
+    public Seal wholeRoomSeal(StreamRoom room, HistoryFileId fileId) {
+        return RoomSealExecutor.planOldestChunks(room, FILE_BYTES_MAX, fileId, /* includesLastChunk= */ true);
     }
 
     /**

@@ -11,6 +11,7 @@ import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.tiering.HistoryFileId;
 import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +34,7 @@ final class ShardHistoryFileTable {
     final SealedCauseIndex<StreamRoom> causes = new SealedCauseIndex<>(room -> room.database() == 0);
 
     /** The rooms that may need a seal or reseal. */
-    final SealCandidates<StreamRoom> candidates = new SealCandidates<>(
-            RoomSealExecutor::isSealable, room -> room.unsealedBytes() > room.config.memoryBytes());
+    final SealCandidates<StreamRoom> candidates = new SealCandidates<>(this::sealableBytes, this::isAboveLimit);
 
     final SingleWriterCounter fileCount = new SingleWriterCounter();
     final SingleWriterCounter events = new SingleWriterCounter();
@@ -50,6 +50,9 @@ final class ShardHistoryFileTable {
     /** The time of the current operation. */
     long now;
 
+    /** The {@code memoryBytes} of a room that has none. It affects only which seals are planned, never the state. */
+    ToLongFunction<StreamRoom> defaultMemoryBytes = _ -> 0;
+
     ShardHistoryFileTable(ShardStreamStore store, StreamChunkAllocator chunks, PagePool pool) {
         this.store = store;
         this.chunks = chunks;
@@ -57,6 +60,27 @@ final class ShardHistoryFileTable {
         this.references = new HistoryFileReferences(units);
         this.fieldReader = new SealedFieldReader(references, chunks.largeValues);
         this.decodedChunks = new DecodedChunkCache(pool);
+    }
+
+    long memoryBytes(StreamRoom room) {
+        if (room.config.compacted()) {
+            return 0;
+        }
+        return room.config.memoryBytes() != 0 ? room.config.memoryBytes() : defaultMemoryBytes.applyAsLong(room);
+    }
+
+    private long sealableBytes(StreamRoom room) {
+        long unsealed = room.unsealedBytes();
+        if (unsealed < ShardHistory.SMALL_FILE_BYTES_MIN || memoryBytes(room) == 0) {
+            return 0;
+        }
+        // A room that fills a regular file ranks above all others, however large their last event is.
+        return RoomSealExecutor.fillsRegularFile(room) ? unsealed : Math.min(unsealed, ShardHistory.FILE_BYTES_MIN - 1);
+    }
+
+    private boolean isAboveLimit(StreamRoom room) {
+        long limit = memoryBytes(room);
+        return limit != 0 && room.unsealedBytes() > limit && RoomSealExecutor.fillsRegularFile(room);
     }
 
     /** Appends a history file to its room. */

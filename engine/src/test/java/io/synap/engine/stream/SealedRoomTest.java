@@ -121,7 +121,7 @@ final class SealedRoomTest {
         history.onSealDue(wakes::incrementAndGet);
         rooms.configure("r", Mode.CREATE, memoryBytes(1 << 20));
         fill(900);
-        assertThat(history.sealable()).containsExactly(room());
+        assertThat(history.largestSealable()).isSameAs(room());
         assertThat(history.isSealDue()).isFalse();
         assertThat(history.nextSeal(room(), 1 << 20, sealed.nextRun())).isNull();
         fill(12_000);
@@ -130,7 +130,7 @@ final class SealedRoomTest {
         for (Operation seal; (seal = history.nextSeal(room(), 1 << 20, sealed.nextRun())) != null; ) {
             assertThat(sealed.apply(seal).applied()).isTrue();
         }
-        var _ = history.sealable();
+        assertThat(history.dueRooms()).isEmpty();
         assertThat(history.isSealDue()).isFalse();
         assertThat(history.fileCount()).isEqualTo(3);
         assertThat(room().bytes()).isEqualTo(bytes);
@@ -146,7 +146,7 @@ final class SealedRoomTest {
         assertThat(sealed.seal("r", Long.MAX_VALUE)).isFalse();
         fill(1_000);
         rooms.configure("r", Mode.UPDATE, new Settings(null, null, null, true, 1L));
-        assertThat(history.sealable()).isEmpty();
+        assertThat(history.largestSealable()).isNull();
         assertThat(sealed.seal("r", Long.MAX_VALUE)).isFalse();
         assertThat(store.files).isEmpty();
     }
@@ -162,6 +162,26 @@ final class SealedRoomTest {
         rooms.delete("r");
         fill(200);
         assertThat(sealed.apply(seal).applied()).isFalse();
+    }
+
+    @Test
+    void smallRoomIsSealedWholeByAnOperationOfFeatureLevelEight() {
+        fill(10);
+        assertThat(history.largestSealable()).isNull();
+        history.setDefaultMemoryBytes(_ -> 1);
+        assertThat(history.largestSealable()).isSameAs(room());
+        assertThat(history.isSealDue()).isFalse();
+
+        Operation seal = history.wholeRoomSeal(room(), sealed.nextRun());
+        assertThat(RoomEngineFixture.<Integer>withEncoded(seal, EncodedOperation::featureLevel))
+                .isEqualTo(8);
+        assertThat(RoomEngineFixture.<Operation>withEncoded(seal, OperationCodec::decode))
+                .isEqualTo(seal);
+        assertThat(sealed.apply(seal).applied()).isTrue();
+
+        assertThat(room().unsealedBytes()).isZero();
+        assertThat(history.sealableBytes()).isZero();
+        assertThat(sealed.events("r")).hasSize(10);
     }
 
     @Test

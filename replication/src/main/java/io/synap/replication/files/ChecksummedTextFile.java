@@ -14,7 +14,9 @@ import java.util.zip.CRC32C;
 public final class ChecksummedTextFile {
     private static final String WRITING_SUFFIX = ".writing";
     private static final String CHECKSUM = "crc32c ";
-    private static final long BYTES_MAX = 16 << 20;
+
+    /** Enough for a list of several million history files. */
+    private static final long BYTES_MAX = 256 << 20;
 
     private ChecksummedTextFile() {}
 

@@ -35,7 +35,8 @@ final class BlockCache {
 
     private final Map<Key, Block> blocks = new LinkedHashMap<>(16, 0.75f, true);
     private long capacityBytes;
-    private int pinnedBlocks;
+    private long bytes;
+    private long pinnedBytes;
 
     BlockCache(long capacityBytes) {
         this.capacityBytes = capacityBytes;
@@ -64,14 +65,14 @@ final class BlockCache {
     synchronized @Nullable Block pin(Key key) {
         Block block = blocks.get(key);
         if (block != null && block.pins++ == 0) {
-            pinnedBlocks++;
+            pinnedBytes += block.length;
         }
         return block;
     }
 
     synchronized void unpin(Block block) {
         if (--block.pins == 0) {
-            pinnedBlocks--;
+            pinnedBytes -= block.length;
             shrink();
         }
     }
@@ -80,12 +81,12 @@ final class BlockCache {
      * Allocates memory for a block, reusing the least recently used block if the cache is full. The caller must insert
      * or free it.
      */
-    long allocate() {
+    long allocate(int length) {
         long address;
         synchronized (this) {
-            address = bytes() + BLOCK_BYTES > capacityBytes ? evict() : 0;
+            address = bytes + length > capacityBytes ? evict() : 0;
         }
-        return address != 0 ? address : MallocAllocator.resize(0, BLOCK_BYTES);
+        return MallocAllocator.resize(address, length);
     }
 
     /** Takes over the memory from {@link #allocate}; returns the block, pinned. */
@@ -97,13 +98,15 @@ final class BlockCache {
         }
         Block block = new Block(address, length);
         block.pins = 1;
-        pinnedBlocks++;
+        pinnedBytes += block.length;
+        bytes += length;
         blocks.put(key, block);
+        shrink();
         return block;
     }
 
     synchronized long bytes() {
-        return (long) blocks.size() * BLOCK_BYTES;
+        return bytes;
     }
 
     synchronized long capacityBytes() {
@@ -111,7 +114,7 @@ final class BlockCache {
     }
 
     synchronized long pinnedBytes() {
-        return (long) pinnedBlocks * BLOCK_BYTES;
+        return pinnedBytes;
     }
 
     synchronized long pinnedBytesMax() {
@@ -119,24 +122,25 @@ final class BlockCache {
     }
 
     /** Sets the capacity. With a capacity of 0, each block is freed as soon as it is unpinned. */
-    synchronized void resize(long bytes) {
-        capacityBytes = bytes;
+    synchronized void resize(long newCapacityBytes) {
+        capacityBytes = newCapacityBytes;
         shrink();
     }
 
     private void shrink() {
-        while (bytes() > capacityBytes && blocks.size() > pinnedBlocks) {
+        while (bytes() > capacityBytes && bytes > pinnedBytes) {
             MallocAllocator.free(evict());
         }
     }
 
     /** Removes the least recently used block that is not pinned; returns its memory, or 0. */
     private long evict() {
-        if (blocks.size() > pinnedBlocks) {
+        if (bytes > pinnedBytes) {
             for (Iterator<Block> iterator = blocks.values().iterator(); iterator.hasNext(); ) {
                 Block block = iterator.next();
                 if (block.pins == 0) {
                     iterator.remove();
+                    bytes -= block.length;
                     return block.address;
                 }
             }

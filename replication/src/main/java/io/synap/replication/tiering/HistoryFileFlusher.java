@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HistoryFileFlusher {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryFileFlusher.class);
-    /** The idle poll interval. It is also the delay after a failed write, and between two files of the scan. */
+    /** The idle poll interval. It is also the delay after a failed write, and between two steps of the scan. */
     private static final long POLL_MILLIS = 1000;
 
     /**
@@ -32,6 +32,9 @@ final class HistoryFileFlusher {
      * file system commits their files together.
      */
     private static final int THREADS = 3;
+
+    /** A step of the scan verifies this fraction of the remaining files, so a million files take less than a day. */
+    private static final int SCAN_DIVISOR = 16_384;
 
     private static final long SCAN_NANOS = TimeUnit.DAYS.toNanos(1);
     private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -233,7 +236,7 @@ final class HistoryFileFlusher {
             scanQueue.addAll(table.select(state -> state.hasFile && state.references > 0));
         }
         for (Queue<HistoryFileId> queue : List.of(recheckQueue, scanQueue)) {
-            if (!queue.isEmpty()) {
+            for (int left = Math.ceilDiv(queue.size(), SCAN_DIVISOR); left > 0; left--) {
                 files.verifyIfReferenced(queue.remove());
             }
         }

@@ -187,7 +187,13 @@ final class HistoryFileLoader {
                             .set(range.position() / BLOCK_BYTES, last + 1);
                 }
             }
-            return neededBlocks.values().stream().mapToLong(BitSet::cardinality).sum() * BLOCK_BYTES;
+            long bytes = 0;
+            for (Map.Entry<HistoryFileState, BitSet> entry : neededBlocks.entrySet()) {
+                long blockBytes = (long) entry.getValue().cardinality() * BLOCK_BYTES;
+                int fileLength = entry.getKey().length;
+                bytes += fileLength == HistoryFileState.UNKNOWN_LENGTH ? blockBytes : Math.min(blockBytes, fileLength);
+            }
+            return bytes;
         }
 
         /**
@@ -337,14 +343,15 @@ final class HistoryFileLoader {
                     file = folder.open(state.id, state.length);
                 }
                 Objects.checkIndex(index, file.blockCount());
-                long address = cache.allocate();
+                int length = HistoryFileFormat.blockLength(file.length(), index);
+                long address = cache.allocate(length);
                 try {
                     file.readBlock(index, address);
                 } catch (IOException | RuntimeException e) {
                     MallocAllocator.free(address);
                     throw e;
                 }
-                return cache.insert(key, address, HistoryFileFormat.blockLength(file.length(), index));
+                return cache.insert(key, address, length);
             }
         }
 

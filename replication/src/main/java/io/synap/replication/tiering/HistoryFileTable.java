@@ -331,7 +331,11 @@ final class HistoryFileTable {
             return null;
         }
         for (HistoryFileState state : released) {
-            if (!state.isHeld() && !state.isNeededFrom(olderSnapshotSerial)) {
+            // The set is in the order of release, so the files after this one wait for a snapshot too.
+            if (state.isNeededFrom(olderSnapshotSerial)) {
+                break;
+            }
+            if (!state.isHeld()) {
                 updateDiskUsage(state, /* exists= */ false, 0);
                 dequeue(state);
                 reclassify(state);

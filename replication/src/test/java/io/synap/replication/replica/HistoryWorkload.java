@@ -57,7 +57,8 @@ final class HistoryWorkload {
             case 0 ->
                 new StreamOperation.Configure(
                         ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(null, null, null, null, 1L));
-            case 1, 2 -> history.nextSeal(room, 1, HistoryFileId.random(random));
+            case 1 -> history.nextSeal(room, 1, HistoryFileId.random(random));
+            case 2 -> room.unsealedBytes() == 0 ? null : history.wholeRoomSeal(room, HistoryFileId.random(random));
             case 3 -> history.nextReseal(room, Long.MAX_VALUE - 1, HistoryFileId.random(random));
             case 4 ->
                 random.nextInt(3) == 0

@@ -25,7 +25,14 @@ public record HistoryConfig(
                 range = "1..600000",
                 live = true,
                 about = "How long a read waits for the disk, and a write for one that hangs.")
-        int readTimeoutMillis) {
+        int readTimeoutMillis,
+
+        @Setting(
+                value = "0",
+                range = "0..1tb",
+                live = true,
+                about = "The `memory_bytes` of every room that has none and is not compacted; 0 keeps them in memory.")
+        long roomMemoryBytes) {
 
     /**
      * Returns the effective size of the read cache.

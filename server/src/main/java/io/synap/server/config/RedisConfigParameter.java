@@ -124,6 +124,9 @@ sealed interface RedisConfigParameter {
                 synapOnlyParameter(
                         "persistence.history.read_timeout_millis",
                         config -> config.persistence().history().readTimeoutMillis()),
+                synapOnlyParameter(
+                        "persistence.history.room_memory_bytes",
+                        config -> config.persistence().history().roomMemoryBytes()),
                 backlogSizeParameter(),
                 replicaBandwidthParameter(),
                 new ReadOnly("databases", _ -> "" + EncodedOperation.DATABASES),

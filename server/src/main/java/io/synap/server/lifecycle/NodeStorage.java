@@ -337,6 +337,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence.log().onFailure(node::failStop);
             persistence.historyFiles().setOptions(historyOptions(config, persistence));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
+            node.history().setDefaultMemoryBytes(config.persistence().history().roomMemoryBytes());
             node.history().setStore(persistence.historyFiles());
         }
         node.notifications().enable(config.pubsub().keyspaceEventFlags());
@@ -470,6 +471,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (persistence != null) {
             persistence.snapshots().setOptions(snapshotOptions(config));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
+            node.history().setDefaultMemoryBytes(config.persistence().history().roomMemoryBytes());
             persistence.historyFiles().setOptions(historyOptions(config, persistence));
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
         }

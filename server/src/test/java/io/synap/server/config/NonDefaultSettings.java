@@ -83,6 +83,7 @@ final class NonDefaultSettings {
         others.put("persistence.history.cache_bytes", "8mb");
         others.put("persistence.history.disk_reserve_bytes", "2gb");
         others.put("persistence.history.read_timeout_millis", "500");
+        others.put("persistence.history.room_memory_bytes", "1mb");
         others.put("limits.value_bytes_max", "1000000");
         others.put("limits.transaction_bytes_max", "2mb");
 

@@ -40,6 +40,7 @@ class RedisConfigTest {
                         Map.entry("persistence.history.cache_bytes", "auto"),
                         Map.entry("persistence.history.disk_reserve_bytes", "auto"),
                         Map.entry("persistence.history.read_timeout_millis", "10000"),
+                        Map.entry("persistence.history.room_memory_bytes", "0"),
                         Map.entry("repl-backlog-size", "1073741824"),
                         Map.entry("replication.bytes_per_second_max", "0"),
                         Map.entry("databases", "16"),

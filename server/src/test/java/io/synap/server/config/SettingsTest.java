@@ -51,7 +51,7 @@ class SettingsTest {
                                 64 << 20,
                                 16 << 20,
                                 new SnapshotConfig(512 << 20, 3600, 64 << 20),
-                                new HistoryConfig(OptionalLong.empty(), OptionalLong.empty(), 10_000)),
+                                new HistoryConfig(OptionalLong.empty(), OptionalLong.empty(), 10_000, 0)),
                         defaultLimits(),
                         new ScriptsConfig(30_000, 2000, 64 << 20, true),
                         new PubSubConfig(250_000, 1024, 0, 10_000, 1 << 20, SlowConsumer.DISCONNECT, "off"),

@@ -148,6 +148,9 @@ public final class ReplicatedSettingsStore {
      * parse.
      */
     private static int requiredFeatureLevel(Map<String, TimedValue> changes) {
+        if (changes.containsKey("persistence.history.room_memory_bytes")) {
+            return FeatureLevel.SMALL_ROOM_HISTORY;
+        }
         String policy = changes.getOrDefault("memory.policy", TimedValue.NONE).text();
         return GATED_EVICTION_POLICIES.matcher(policy).find()
                 ? FeatureLevel.EVICTION_POLICIES

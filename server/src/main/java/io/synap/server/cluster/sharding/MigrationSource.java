@@ -66,11 +66,12 @@ final class MigrationSource {
     private static final int ROUNDS_MAX = 20;
     private static final long LOG_WAIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** The estimated heap size of one stream. The next constants are those of a queue and of a consumer group. */
+    /** The estimated heap size of one stream. The next constants are those of other objects. */
     private static final long ROOM_HEAP_BYTES = 400;
 
     private static final long QUEUE_HEAP_BYTES = 2_400;
     private static final long CONSUMER_GROUP_HEAP_BYTES = 1_500;
+    private static final long HISTORY_FILE_HEAP_BYTES = 400;
 
     private final DataNode node;
     private final OperationLog log;
@@ -235,6 +236,7 @@ final class MigrationSource {
     /** Estimates the shard's heap usage, excluding consumers and object names. */
     private static long estimateHeapBytes(Shard shard) {
         return ROOM_HEAP_BYTES * shard.streams().roomCount()
+                + HISTORY_FILE_HEAP_BYTES * shard.streams().history().fileCount()
                 + QUEUE_HEAP_BYTES * shard.queues().count()
                 + CONSUMER_GROUP_HEAP_BYTES
                         * (shard.streams().groupCount() + shard.topics().groupCount());

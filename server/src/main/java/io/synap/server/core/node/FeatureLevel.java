@@ -38,6 +38,9 @@ public final class FeatureLevel {
     /** The level from which rooms can keep their history on disk. */
     public static final int HISTORY = 7;
 
+    /** The level from which small rooms are sealed whole, and members know the default {@code memory_bytes}. */
+    public static final int SMALL_ROOM_HISTORY = 8;
+
     /** The level from which members know volatile-lru, volatile-lfu, volatile-random and allkeys-random. */
     public static final int EVICTION_POLICIES = 7;
 

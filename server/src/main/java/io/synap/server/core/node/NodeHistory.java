@@ -13,6 +13,7 @@ import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.security.OperationRequester;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +75,9 @@ public final class NodeHistory {
     /** The last blocking load that timed out. */
     private volatile @Nullable HistoryLoad timedOutLoad;
 
+    /** Guarded by this. */
+    private long defaultMemoryBytes;
+
     NodeHistory(DataNode node) {
         this.node = node;
         this.sealer = new RoomSealer(node, this);
@@ -95,6 +99,32 @@ public final class NodeHistory {
                 shard.unlock();
             }
         }
+    }
+
+    /**
+     * Sets the {@code memory_bytes} of the rooms that have none; 0 keeps them in memory. Internal rooms and
+     * completion rooms are exempt, because the server reads them without expecting a cache miss.
+     */
+    public synchronized void setDefaultMemoryBytes(long bytes) {
+        if (bytes == defaultMemoryBytes) {
+            return;
+        }
+        defaultMemoryBytes = bytes;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard shard = node.shard(index);
+            shard.lockForInspection();
+            try {
+                shard.streams().history().setDefaultMemoryBytes(room -> isReadByServer(room) ? 0 : bytes);
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+
+    private boolean isReadByServer(StreamRoom room) {
+        return node.internalRooms().isInternal(room.name())
+                || (room.config().eventsMax() == OperationRequester.RESULT_ROOM_MARKER_COUNT
+                        && OperationRequester.isResultRoom(room.name()));
     }
 
     /** Sets the check of whether every other server has reported that it has no intact copy of a history file. */
@@ -224,7 +254,7 @@ public final class NodeHistory {
     /** Whether another history file may be queued for writing. */
     public boolean canSeal() {
         DiskHistoryFileStore fileStore = store;
-        return fileStore != null && fileStore.unwrittenBytes() < lagBytesMax() && hasDiskSpace();
+        return fileStore != null && fileStore.unwrittenBytes() < lagBytesMax() && isAvailable() && hasDiskSpace();
     }
 
     /** Whether sealing has stopped, because the disk does not respond. */
@@ -243,15 +273,12 @@ public final class NodeHistory {
     boolean canFreeMemoryBySealing() {
         DiskHistoryFileStore fileStore = store;
         long shards = sealableShards.get();
-        if (shards == 0 || fileStore == null || !hasDiskSpace() || isStalled(fileStore)) {
-            return false;
-        }
-        for (; shards != 0; shards &= shards - 1) {
-            if (node.shard(Long.numberOfTrailingZeros(shards)).isServed()) {
-                return true;
-            }
-        }
-        return false;
+        return shards != 0
+                && fileStore != null
+                && isAvailable()
+                && hasDiskSpace()
+                && !isStalled(fileStore)
+                && sealer.hasCandidate(shards);
     }
 
     /**
@@ -280,10 +307,11 @@ public final class NodeHistory {
         try {
             StreamRoom room = shard.streams()
                     .find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation), access.now());
-            if (room == null || room.config().memoryBytes() == 0) {
+            ShardHistory rooms = shard.streams().history();
+            if (room == null || rooms.memoryBytes(room) == 0 || !isAvailable()) {
                 return;
             }
-            bytesOverLimit = room.unsealedBytes() - room.config().memoryBytes();
+            bytesOverLimit = room.unsealedBytes() - rooms.memoryBytes(room);
         } finally {
             shard.unlock();
         }
@@ -332,7 +360,7 @@ public final class NodeHistory {
                 }
                 break;
             }
-            long sealed = access.isInTransaction() ? 0 : sealer.sealAny(access);
+            long sealed = access.isInTransaction() ? 0 : sealer.sealLargest(sealableShards.get(), access);
             if (sealed == 0) {
                 break;
             }

@@ -13,7 +13,6 @@ import io.synap.protocol.tiering.HistoryFileId;
 import java.lang.ref.Reference;
 import java.security.SecureRandom;
 import java.util.Comparator;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -26,6 +25,15 @@ import org.jspecify.annotations.Nullable;
  * checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds, is skipped.
  */
 public final class RoomSealer {
+    /** No small file is added to this many files. Each takes about 400 bytes of heap, so they get less than half of it. */
+    private static final long FILES_MAX = Runtime.getRuntime().maxMemory() / 900;
+
+    /** Small rooms keep a sixteenth of the memory. With less, their files would be too small to be worth an outline. */
+    private static final int SMALL_ROOMS_MEMORY_DIVISOR = 16;
+
+    /** While keys can be evicted instead, small rooms keep up to a quarter, because a cache fills all that they free. */
+    private static final int SMALL_ROOMS_CACHE_DIVISOR = 4;
+
     private final DataNode node;
     private final NodeHistory history;
 
@@ -35,7 +43,6 @@ public final class RoomSealer {
      */
     private final RandomGenerator idGenerator = new SecureRandom();
 
-    private final AtomicInteger nextShard = new AtomicInteger();
     private final LongAdder seals = new LongAdder();
     private final LongAdder reseals = new LongAdder();
 
@@ -56,45 +63,100 @@ public final class RoomSealer {
      * Seals one file of the room that is furthest above its {@code memory_bytes}; returns whether anything was sealed.
      */
     public boolean sealDue(int index, ShardAccessor access) {
-        return sealLargest(index, room -> room.config().memoryBytes(), access) > 0;
+        ToLongFunction<Shard> sealFurthestAbove = shard -> {
+            ShardHistory rooms = shard.streams().history();
+            return rooms.dueRooms().stream()
+                    .max(Comparator.comparingLong(room -> room.unsealedBytes() - rooms.memoryBytes(room)))
+                    .map(room -> seal(shard, room, rooms.memoryBytes(room), access))
+                    .orElse(0L);
+        };
+        return withLockedShard(index, access, sealFurthestAbove) > 0;
     }
 
-    /** Seals one file of any room, regardless of its {@code memory_bytes}. Returns the sealed bytes, or 0. */
-    long sealAny(ShardAccessor access) {
-        for (int tried = 0; tried < HashSlots.SHARDS; tried++) {
-            int index = nextShard.getAndIncrement() & HashSlots.SHARDS - 1;
-            long sealed = node.shard(index).streams().history().hasSealable() ? sealLargest(index, _ -> 0, access) : 0;
+    /** Whether {@link #sealLargest} may find a room in this bit set of shards. */
+    boolean hasCandidate(long shards) {
+        int index = shardWithLargestRoom(shards);
+        return index >= 0
+                && (historyOf(index).largestSealableBytes() >= ShardHistory.FILE_BYTES_MIN || allowsSmallFiles());
+    }
+
+    /**
+     * Seals one file of the largest room in a bit set of shards, regardless of its {@code memory_bytes}. That order
+     * gives the fewest files. Returns the sealed bytes, or 0.
+     */
+    long sealLargest(long shards, ShardAccessor access) {
+        long untried = shards;
+        for (int index = shardWithLargestRoom(untried); index >= 0; index = shardWithLargestRoom(untried)) {
+            long sealed = withLockedShard(index, access, shard -> sealLargestOf(shard, access));
             if (sealed > 0) {
                 return sealed;
             }
+            untried &= ~(1L << index);
         }
         return 0;
     }
 
-    private long sealLargest(int index, ToLongFunction<StreamRoom> keepBytes, ShardAccessor access) {
-        Comparator<StreamRoom> largestExcessFirst =
-                Comparator.comparingLong(room -> keepBytes.applyAsLong(room) - room.unsealedBytes());
-        return withLockedShard(index, access, shard -> {
-            for (StreamRoom room : shard.streams().history().sealable().stream()
-                    .sorted(largestExcessFirst)
-                    .toList()) {
-                long sealed = seal(shard, room, keepBytes.applyAsLong(room), access);
-                if (sealed > 0) {
-                    return sealed;
-                }
-            }
+    private long sealLargestOf(Shard shard, ShardAccessor access) {
+        ShardHistory rooms = shard.streams().history();
+        StreamRoom room = rooms.largestSealable();
+        if (room == null) {
             return 0;
-        });
+        }
+        HistoryFileId fileId = HistoryFileId.random(idGenerator);
+        StreamOperation regular = rooms.nextSeal(room, 0, fileId);
+        return executeSeal(
+                shard,
+                room,
+                regular == null && allowsSmallFiles() ? rooms.wholeRoomSeal(room, fileId) : regular,
+                access);
+    }
+
+    /** Returns -1 if none of these shards is served and has a sealable room. */
+    private int shardWithLargestRoom(long shards) {
+        int largest = -1;
+        long largestBytes = 0;
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            int index = Long.numberOfTrailingZeros(remaining);
+            long bytes = historyOf(index).largestSealableBytes();
+            if (bytes > largestBytes && node.shard(index).isServed()) {
+                largest = index;
+                largestBytes = bytes;
+            }
+        }
+        return largest;
+    }
+
+    /** Whether rooms that do not fill a regular file may be sealed whole. */
+    private boolean allowsSmallFiles() {
+        if (node.leaderTracker() != null && !node.featureLevel().allows(FeatureLevel.SMALL_ROOM_HISTORY)) {
+            return false;
+        }
+        long files = 0;
+        long bytes = 0;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            files += historyOf(index).fileCount();
+            bytes += historyOf(index).sealableBytes();
+        }
+        long memory = node.budget().messagingMaxBytes();
+        return files < FILES_MAX
+                && bytes > memory / SMALL_ROOMS_MEMORY_DIVISOR
+                && (bytes > memory / SMALL_ROOMS_CACHE_DIVISOR
+                        || bytes > node.engine().evictableBytes(node.budget().effectivePolicy()));
+    }
+
+    private ShardHistory historyOf(int index) {
+        return node.shard(index).streams().history();
     }
 
     /** Seals one file of a room whose shard the caller has locked. Returns the sealed bytes, or 0. */
     long seal(Shard shard, StreamRoom room, long keepBytes, ShardAccessor access) {
+        HistoryFileId fileId = HistoryFileId.random(idGenerator);
+        return executeSeal(shard, room, shard.streams().history().nextSeal(room, keepBytes, fileId), access);
+    }
+
+    private long executeSeal(Shard shard, StreamRoom room, @Nullable StreamOperation seal, ShardAccessor access) {
         long before = room.sealedBytes();
-        if (!execute(
-                shard,
-                room,
-                shard.streams().history().nextSeal(room, keepBytes, HistoryFileId.random(idGenerator)),
-                access)) {
+        if (!execute(shard, room, seal, access)) {
             return 0;
         }
         long sealed = room.sealedBytes() - before;

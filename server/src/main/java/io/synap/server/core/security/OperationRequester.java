@@ -12,6 +12,9 @@ import java.util.List;
  * @param hasRequestRoom whether the result is written to the room of the request
  */
 public record OperationRequester(String requestId, String userId, boolean hasRequestRoom) {
+    /** The retention count that marks a result room as created by the server. */
+    public static final long RESULT_ROOM_MARKER_COUNT = (1L << 53) - 1;
+
     public static final OperationRequester NOBODY = new OperationRequester("", "");
 
     public OperationRequester(String requestId, String userId) {

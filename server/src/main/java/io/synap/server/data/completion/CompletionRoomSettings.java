@@ -2,6 +2,7 @@ package io.synap.server.data.completion;
 
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.oplog.StreamOperation.Settings;
+import io.synap.server.core.security.OperationRequester;
 
 /**
  * The limits of completion rooms: the streams in which the server reports the results of long operations to their
@@ -22,7 +23,7 @@ public record CompletionRoomSettings(int eventsMax, long ageMillis, long idleMil
      * A retention setting is used because every server version stores and replicates it, and this value because
      * JavaScript represents it exactly.
      */
-    private static final long MARKER_COUNT = (1L << 53) - 1;
+    private static final long MARKER_COUNT = OperationRequester.RESULT_ROOM_MARKER_COUNT;
 
     /** The settings of a completion room. */
     public static final Settings ROOM_SETTINGS =

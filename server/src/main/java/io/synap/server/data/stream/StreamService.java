@@ -109,6 +109,34 @@ public final class StreamService {
      */
     public OperationOutcome configure(NativeRange room, Mode mode, Settings requested) {
         ensureWritable(room);
+        if (mode == Mode.CREATE || !Boolean.TRUE.equals(requested.compacted())) {
+            return validateAndConfigure(room, mode, requested);
+        }
+        // The transaction keeps the room from being sealed after the check.
+        access.begin(1L << HashSlots.shardOf(room.address(), room.length()));
+        try {
+            requireCompactable(room);
+            return validateAndConfigure(room, mode, requested);
+        } finally {
+            access.commit();
+        }
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT if compaction cannot be turned on, because the room has sealed events */
+    public void requireCompactable(NativeRange room) {
+        try {
+            StreamRoom existing = lockAndFindRoom(room);
+            if (existing != null && !existing.config().compacted() && existing.sealedLength() > 0) {
+                throw new SynapException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "a room with sealed events cannot be compacted; trim them, or copy them to a compacted room");
+            }
+        } finally {
+            unlock();
+        }
+    }
+
+    private OperationOutcome validateAndConfigure(NativeRange room, Mode mode, Settings requested) {
         if (mode != Mode.UPDATE) {
             StreamLimits.checkName(room.length());
         }

@@ -92,6 +92,47 @@ class HistorySettingTest {
     }
 
     @Test
+    void serverSettingLetsManySmallRoomsExceedTheMemory() throws IOException {
+        int rooms = 400;
+        try (HistoryServer server =
+                new HistoryServer(data, "memory.max=16mb", "persistence.history.room_memory_bytes=1mb")) {
+            for (int number = 0; number < 6; number++) {
+                for (int room = 0; room < rooms; room++) {
+                    server.append("r" + room, number, number + 1);
+                }
+            }
+        }
+        try (HistoryServer server = new HistoryServer(data)) {
+            for (int room = 0; room < rooms; room++) {
+                server.assertHas("r" + room, 0, 6);
+            }
+        }
+    }
+
+    @Test
+    void serverSettingSealsExistingRoomsUnlessTheyAreCompactedOrHaveTheirOwnLimit() throws IOException {
+        try (HistoryServer server = new HistoryServer(data)) {
+            server.rooms().create("{r}compacted", RoomSettings.unchanged().compactByKey(true));
+            server.rooms().create("{r}own", RoomSettings.unchanged(), 4 * MB);
+            // In the same shard, the larger rooms would be sealed first.
+            server.append("{r}compacted", 0, 2 * EVENTS_PER_MB);
+            server.append("{r}own", 0, 2 * EVENTS_PER_MB);
+            server.append("r", 0, EVENTS_PER_MB);
+
+            assertThat(server.redis.call("CONFIG", "SET", "persistence.history.room_memory_bytes", "1"))
+                    .isEqualTo("OK");
+
+            Eventually.until(() -> server.rooms().history("r").sealedBytes() > 0);
+            assertThat(server.rooms().history("{r}compacted").sealedBytes()).isZero();
+            assertThat(server.rooms().history("{r}own").sealedBytes()).isZero();
+            String compaction = "{\"compaction\":\"key\"}";
+            assertThat(server.http.send("PUT", ROOM, compaction).text()).contains("sealed events cannot be compacted");
+            var _ = server.redis.call("XTRIM", "r", "MAXLEN", "0");
+            var _ = server.http.send("PUT", ROOM, compaction).ok();
+        }
+    }
+
+    @Test
     void invalidTieredStorageSettingsAreRejectedWithoutEffect() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             String both = "{\"retention\":{\"memory_bytes\":5},\"compaction\":\"key\"}";

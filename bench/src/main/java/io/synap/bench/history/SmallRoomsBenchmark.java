@@ -1,0 +1,88 @@
+package io.synap.bench.history;
+
+import io.synap.bench.broker.InterleavedRooms;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.server.BenchPersistenceMode;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.ServerLaunchOptions;
+import io.synap.bench.server.StartupTimeProbe;
+import io.synap.bench.system.CpuStopwatch;
+import io.synap.bench.system.OperationCost;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Fills many small rooms with fifteen times the memory limit, and measures disk usage and restart time. The rooms get
+ * their history from the server's setting. Confined to the measuring thread.
+ */
+public final class SmallRoomsBenchmark implements BenchmarkScenario {
+    private static final String ID = "history.small-rooms.";
+    private static final int ROOMS = 20_000;
+    private static final int EVENTS_PER_ROOM = 200;
+    private static final long MEMORY_BYTES = 256 << 20;
+
+    @Override
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeStartable();
+        InterleavedRooms rooms = new InterleavedRooms((int) env.settings().count(ROOMS), EVENTS_PER_ROOM);
+        Path folder = env.newFolder(env.synap());
+        ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder)
+                .withSettings(
+                        "memory.max=" + env.settings().count(MEMORY_BYTES),
+                        "persistence.history.room_memory_bytes=1mb");
+        try (BenchServer server = env.launch(env.synap(), options)) {
+            server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
+            fill(env, server, rooms);
+        }
+        env.synapMetric(ID + "disk", "data folder / payloads", "×")
+                .add((double) allocatedBytes(folder) / rooms.payloadBytes());
+        try (BenchServer server = env.launch(env.synap(), options)) {
+            var length = new StartupTimeProbe.Probe(
+                    List.of("XLEN", InterleavedRooms.name(0)), Integer.toString(EVENTS_PER_ROOM));
+            long firstReplyNanos = StartupTimeProbe.await(server, length, BenchmarkEnvironment.READY_TIMEOUT);
+            env.synapMetric(ID + "restart", "restart to first XLEN", "ms")
+                    .add((firstReplyNanos - server.startedNanos()) / 1e6);
+            try (BenchRespClient connection = server.connect()) {
+                CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
+                rooms.verify(connection);
+                recordCost(env, "read", watch.costPerOperation(rooms.events()));
+            }
+        }
+        env.note(
+                "no append was refused; all %,d events of %,d rooms were read back after the restart",
+                rooms.events(), rooms.rooms());
+    }
+
+    private static void fill(BenchmarkEnvironment env, BenchServer server, InterleavedRooms rooms) throws IOException {
+        try (BenchRespClient connection = server.connect()) {
+            CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
+            rooms.append(connection);
+            recordCost(env, "append", watch.costPerOperation(rooms.events()));
+        }
+        var _ = HistoryRooms.awaitSealed(server);
+        env.synapMetric(ID + "files", "history files", "files").unguarded().add(server.metric("synap_history_files"));
+        env.synapMetric(ID + "outlines", "outlines in memory", "bytes/event")
+                .add(server.metric("synap_history_outline_bytes") / rooms.events());
+        server.stopCleanly();
+    }
+
+    private static void recordCost(BenchmarkEnvironment env, String phase, OperationCost cost) {
+        env.synapMetric(ID + phase + ".throughput", phase, "event/s").add(cost.perSecond());
+        env.synapMetric(ID + phase + ".cpu", phase, "µs CPU/event").add(cost.serverMicros());
+        env.printProgress("%s: %,.0f event/s, %.2f µs CPU", phase, cost.perSecond(), cost.serverMicros());
+    }
+
+    /** Counts whole blocks of the file system, because a small file wastes a noticeable part of its last one. */
+    private static long allocatedBytes(Path folder) throws IOException {
+        long block = Files.getFileStore(folder).getBlockSize();
+        try (Stream<Path> paths = Files.walk(folder)) {
+            return paths.mapToLong(path -> Math.ceilDiv(path.toFile().length(), block) * block)
+                    .sum();
+        }
+    }
+}
