@@ -83,7 +83,10 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
     }
 
     ChildProcess start(ServerLaunchOptions options, int port, int httpPort) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(command(options, port, httpPort));
+        return start(new ProcessBuilder(command(options, port, httpPort)), options);
+    }
+
+    ChildProcess start(ProcessBuilder builder, ServerLaunchOptions options) throws IOException {
         if (!options.javaOptions().isEmpty()) {
             builder.environment()
                     .merge("SYNAP_JAVA_OPTS", String.join(" ", options.javaOptions()), (a, b) -> a + " " + b);

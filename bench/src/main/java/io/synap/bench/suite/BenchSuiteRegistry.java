@@ -18,6 +18,7 @@ import io.synap.bench.harness.BenchWorkloadSettings;
 import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.history.HistoryAppendBenchmark;
 import io.synap.bench.history.HistoryCapacityBenchmark;
+import io.synap.bench.history.HistoryFullDiskBenchmark;
 import io.synap.bench.history.HistoryIsolationBenchmark;
 import io.synap.bench.history.HistoryReadBenchmark;
 import io.synap.bench.history.HistoryRooms;
@@ -393,7 +394,8 @@ public final class BenchSuiteRegistry {
                 .add("small-rooms", new SmallRoomsBenchmark())
                 .add("append", new HistoryAppendBenchmark(appenders))
                 .add("read", new HistoryReadBenchmark(readers))
-                .add("get", new HistoryIsolationBenchmark());
+                .add("get", new HistoryIsolationBenchmark())
+                .add("full-disk", new HistoryFullDiskBenchmark());
     }
 
     private static void pubSub(SuitePlan plan) {
