@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /**
  * Events that retention removed from a room (a stream) while they were dead letters of consumer groups that protect
@@ -128,17 +129,39 @@ final class RetainedDeadLetterEvents {
         }
     }
 
-    /** Returns the address of the first sealed event that is not isolated, or 0. */
-    long firstNotIsolated() {
-        for (long offset = ceiling(isolatedBelow); offset >= 0; offset = ceiling(isolatedBelow)) {
+    /** Returns the address of the first sealed event that is not isolated and whose file is readable, or 0. */
+    long firstNotIsolated(Predicate<HistoryFileId> isReadable) {
+        HistoryFileId skippedFile = null;
+        for (long offset = ceiling(isolatedBelow); offset >= 0; offset = ceiling(offset + 1)) {
             long eventAddress = find(offset);
             if (StoredStreamEvent.isSealed(eventAddress)
                     && SealedEventReference.index(eventAddress) != SealedEventReference.ISOLATED) {
-                return eventAddress;
+                HistoryFileId fileId = SealedEventReference.fileId(eventAddress);
+                if (!fileId.equals(skippedFile) && isReadable.test(fileId)) {
+                    return eventAddress;
+                }
+                skippedFile = fileId;
+            } else if (skippedFile == null) {
+                isolatedBelow = offset + 1;
             }
-            isolatedBelow = offset + 1;
         }
         return 0;
+    }
+
+    /** Returns the sealed events, with one range for each history file. */
+    List<SealedRange> sealedRanges() {
+        List<SealedRange> ranges = new ArrayList<>();
+        for (long first = ceiling(0); first >= 0; ) {
+            long last = first;
+            if (StoredStreamEvent.isSealed(find(first))) {
+                HistoryFileId fileId = SealedEventReference.fileId(find(first));
+                List<Long> events = eventsSealedIn(fileId, first);
+                last = StoredStreamEvent.offset(events.getLast());
+                ranges.add(new SealedRange(fileId, first, last, events.size(), /* isDeadLetters= */ true));
+            }
+            first = ceiling(last + 1);
+        }
+        return ranges;
     }
 
     /** Returns the addresses of the consecutive events around an offset that refer to this history file. */

@@ -108,28 +108,33 @@ final class RoomSealExecutor {
     /**
      * Plans the room's next reseal, or returns null if none is due.
      *
-     * @param removedBefore a file is due if one of its events was removed before this time
+     * @param isDue selects among the files that have both removed and live events
      * @param target the id for the rewritten file
      */
     static @Nullable Reseal planReseal(
-            StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId target) {
+            StreamRoom room,
+            Predicate<SealedHistoryFile> isDue,
+            Predicate<HistoryFileId> isReadable,
+            HistoryFileId target) {
         RoomHistoryFiles files = room.historyFiles;
         for (int at = 0; files != null && at < files.size(); at++) {
             SealedHistoryFile file = files.get(at);
-            if (file.erasurePendingSince() < removedBefore && isReadable.test(file.id())) {
+            if (file.erasurePendingSince() != SealedHistoryFile.NEVER
+                    && isDue.test(file)
+                    && isReadable.test(file.id())) {
                 return new Reseal(Bytes.of(room.name()), room.epoch, file.baseOffset(), file.id(), target);
             }
         }
         RoomConsumerGroups groups = room.groups;
         // No file of the room is due. Dead letters can be retained after they are trimmed, and keep their file alive.
         // Looks for one whose file may still contain other events (it is not isolated).
-        long event = groups == null ? 0 : groups.retainedEvents().firstNotIsolated();
+        long event = groups == null ? 0 : groups.retainedEvents().firstNotIsolated(isReadable);
         if (event == 0) {
             return null;
         }
         long offset = StoredStreamEvent.offset(event);
         HistoryFileId source = SealedEventReference.fileId(event);
-        return ShardHistoryFileTable.find(room, offset, source) != null || !isReadable.test(source)
+        return ShardHistoryFileTable.find(room, offset, source) != null
                 ? null
                 : new Reseal(Bytes.of(room.name()), room.epoch, offset, source, target);
     }

@@ -172,13 +172,16 @@ public final class ShardHistory {
      * @param removedBefore a file is due if one of its events was removed before this shard time
      */
     public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, HistoryFileId fileId) {
-        return nextReseal(room, removedBefore, _ -> true, fileId);
+        return nextReseal(room, file -> file.erasurePendingSince() < removedBefore, _ -> true, fileId);
     }
 
     /** Returns the next due reseal, skipping the history files that cannot be read. */
     public @Nullable Reseal nextReseal(
-            StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId fileId) {
-        return RoomSealExecutor.planReseal(room, removedBefore, isReadable, fileId);
+            StreamRoom room,
+            Predicate<SealedHistoryFile> isDue,
+            Predicate<HistoryFileId> isReadable,
+            HistoryFileId fileId) {
+        return RoomSealExecutor.planReseal(room, isDue, isReadable, fileId);
     }
 
     /**

@@ -84,6 +84,9 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     boolean copied;
 
     long erasurePendingSince = NEVER;
+
+    /** An estimate of the size of the removed events that await erasure. Not part of the replicated state. */
+    private long unerasedBytes;
     /** The number of the first chunk, counted across the room's files. Not part of the replicated state. */
     long firstChunk;
 
@@ -125,6 +128,11 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         return erasurePendingSince;
     }
 
+    /** Whether a reseal would shrink the file by about a quarter or more. */
+    public boolean isSparse() {
+        return 3 * unerasedBytes >= bytes;
+    }
+
     /** Records that the file contains the fields of an event that is no longer referenced. */
     public void recordRemoval(long now) {
         erasurePendingSince = Math.min(erasurePendingSince, now);
@@ -133,6 +141,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     /** Switches to the id of the resealed file, in which the removed events are erased. */
     public void markResealed(HistoryFileId resealedId) {
         id = resealedId;
+        unerasedBytes = 0;
         erasurePendingSince = NEVER;
     }
 
@@ -151,6 +160,11 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     /** The base offset of its first chunk when it was sealed. */
     public long baseOffset() {
         return layout.baseOffset();
+    }
+
+    /** The offset of its last event when it was sealed. */
+    public long lastOffset() {
+        return layout.lastOffset();
     }
 
     /** The offset of its last event, unless an event was removed; then -1. */
@@ -207,6 +221,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         RawMemory.putLong(removalWordAddress(index), RawMemory.getLong(removalWordAddress(index)) | 1L << index);
         count--;
         bytes -= eventBytes;
+        unerasedBytes += eventBytes;
         int remainingEvents = count(chunk) - 1;
         RawMemory.putShort(directoryEntryAddress(chunk) + ENTRY_LIVE_COUNT_OFFSET, (short) remainingEvents);
         if (remainingEvents == 0) {
@@ -300,6 +315,9 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         file.firstAppendPosition = item.getLong();
         file.lastAppendPosition = item.getLong();
         file.erasurePendingSince = item.getLong();
+        if (file.erasurePendingSince != NEVER) {
+            file.unerasedBytes = Math.max(contentLength - file.bytes, file.bytes / count * (layout.events() - count));
+        }
         file.copied = item.getByte() != 0;
         return file;
     }

@@ -1,18 +1,24 @@
 package io.synap.replication.doctor;
 
+import io.synap.protocol.state.StateMachine;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WalScanResult;
+import io.synap.replication.log.WalScanner;
 import io.synap.replication.log.WalWatermark;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.snapshot.SnapshotLoader;
+import io.synap.replication.snapshot.SnapshotReader;
 import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.tiering.HistoryFolder;
 import java.io.Closeable;
@@ -49,7 +55,8 @@ public final class DataDirectoryDoctor {
      */
     public IntegrityReport examine(Path directory) throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            return examineUnlocked(directory).withFindings(new HistoryChecker(files, directory).examine());
+            HistoryChecker history = new HistoryChecker(files, directory);
+            return examineUnlocked(directory).withHistory(history.examine(), history.lost());
         }
     }
 
@@ -81,7 +88,29 @@ public final class DataDirectoryDoctor {
                 executePlan(directory, report.plan(), checker.manifest());
             }
             quarantineHistory(directory, history.replaceable());
-            return report.withFindings(historyFindings);
+            return report.withHistory(historyFindings, history.lost());
+        }
+    }
+
+    /** Loads the data that a plan keeps into an empty state machine, and changes no file. */
+    public void load(Path directory, RepairPlan plan, StateMachine machine) throws IOException {
+        try (Closeable _ = DataDirectory.lock(directory, files)) {
+            if (plan.base().isPresent()) {
+                try (SnapshotReader reader =
+                        new SnapshotReader(files, plan.base().get().path(directory))) {
+                    SnapshotLoader.load(reader, machine, 1);
+                }
+            }
+            WalScanner scanner = new WalScanner(files, directory, (shard, sequence, time, operation) -> {
+                if (sequence > machine.sequence(shard)) {
+                    machine.replay(shard, sequence, time, operation);
+                }
+            });
+            WalScanResult scan = scanner.scan(plan.segments(files, directory));
+            if (!plan.keptSequences().isWithin(ShardSequenceVector.of(machine::sequence))) {
+                throw new IOException("the log cannot be replayed beyond segment "
+                        + scan.end().segment());
+            }
         }
     }
 

@@ -22,6 +22,7 @@ final class HistoryChecker {
     private final HistoryFolder folder;
     private final List<IntegrityFinding> findings = new ArrayList<>();
     private final List<HistoryFileId> replaceable = new ArrayList<>();
+    private final List<HistoryFileId> lost = new ArrayList<>();
 
     HistoryChecker(FileStore files, Path directory) {
         this.files = files;
@@ -43,6 +44,7 @@ final class HistoryChecker {
                 throw e;
             } catch (IOException e) {
                 if (required.contains(fileId)) {
+                    lost.add(fileId);
                     findings.add(new IntegrityFinding(Severity.LOSS, String.valueOf(e.getMessage())));
                 } else {
                     replaceable.add(fileId);
@@ -61,6 +63,11 @@ final class HistoryChecker {
                                     bytes)));
         }
         return findings;
+    }
+
+    /** The missing or damaged files that the data needs. */
+    List<HistoryFileId> lost() {
+        return lost;
     }
 
     /** The damaged files that the data does not need, or that replay writes again if they are absent. */

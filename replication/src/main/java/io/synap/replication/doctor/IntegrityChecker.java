@@ -59,7 +59,7 @@ final class IntegrityChecker {
             BackupInventoryFile.gaps(files, directory, plan.keptSequences())
                     .forEach(gap -> addFinding(Severity.PARTIAL, gap));
         }
-        return new IntegrityReport(List.copyOf(findings), plan);
+        return new IntegrityReport(List.copyOf(findings), plan, List.of());
     }
 
     private boolean isBackup() {

@@ -2,13 +2,18 @@ package io.synap.replication.doctor;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.text.Plural;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.history.ShardSequenceVector;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The problems found in a data directory, and what a repair would do. Immutable. */
-public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) {
+/**
+ * The problems found in a data directory, and what a repair would do. Immutable.
+ *
+ * @param lostFiles the history files that have a finding of {@link Severity#LOSS}
+ */
+public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan, List<HistoryFileId> lostFiles) {
     /** Whether the server would refuse to start, or an older snapshot kept for recovery is damaged. */
     public boolean isDamaged() {
         return has(Severity.DAMAGE);
@@ -32,9 +37,9 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
                 .toList();
     }
 
-    IntegrityReport withFindings(List<IntegrityFinding> additional) {
+    IntegrityReport withHistory(List<IntegrityFinding> additional, List<HistoryFileId> lost) {
         return new IntegrityReport(
-                Stream.concat(findings.stream(), additional.stream()).toList(), plan);
+                Stream.concat(findings.stream(), additional.stream()).toList(), plan, List.copyOf(lost));
     }
 
     private boolean has(Severity severity) {

@@ -1,8 +1,13 @@
 package io.synap.replication.doctor;
 
+import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.SnapshotInfo;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -30,5 +35,12 @@ public record RepairPlan(
 
     boolean keepsNothing() {
         return keptSequences.total() == 0 && highestSequences.total() > 0;
+    }
+
+    /** Lists the log segments from the first one that is kept. */
+    List<Long> segments(FileStore files, Path directory) throws IOException {
+        return WalSegmentNames.list(files, directory).stream()
+                .filter(number -> firstSegment >= 0 && number >= firstSegment)
+                .toList();
     }
 }

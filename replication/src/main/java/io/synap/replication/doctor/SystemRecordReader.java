@@ -8,7 +8,6 @@ import io.synap.protocol.oplog.OperationType;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.WalScanner;
-import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,9 +42,7 @@ public final class SystemRecordReader {
         }
         // The log can begin before the snapshot. It still has every later change, so the last value in it is the
         // newest.
-        List<Long> segments = WalSegmentNames.list(files, directory).stream()
-                .filter(number -> content.firstSegment() >= 0 && number >= content.firstSegment())
-                .toList();
+        List<Long> segments = content.segments(files, directory);
         var _ = new WalScanner(files, directory, (_, _, _, operation) -> reader.visit(operation)).scan(segments);
         return new String(reader.value, StandardCharsets.UTF_8);
     }

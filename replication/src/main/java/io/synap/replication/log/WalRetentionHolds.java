@@ -2,9 +2,11 @@ package io.synap.replication.log;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 
 /**
  * The parts of the log that replicas still need, by the name of the replica. Thread-safe. A hold ends when the log
@@ -13,6 +15,7 @@ import java.util.function.LongUnaryOperator;
 public final class WalRetentionHolds {
     private final Map<String, Long> firstSegmentByReplica = new HashMap<>();
     private volatile long bytesMax;
+    private volatile Predicate<String> isAbsent = _ -> false;
 
     /** The time of the last {@link #hold}. Guarded by this. */
     private OptionalLong lastHoldNanos = OptionalLong.empty();
@@ -39,6 +42,21 @@ public final class WalRetentionHolds {
 
     public synchronized void release(String replica) {
         firstSegmentByReplica.remove(replica);
+    }
+
+    /** Sets the check whether a replica has been disconnected for so long that a full disk may end its hold. */
+    public void setAbsenceCheck(Predicate<String> check) {
+        isAbsent = check;
+    }
+
+    /** Ends the holds of absent replicas on segments before this one, and returns the names of those replicas. */
+    public synchronized List<String> releaseAbsent(long beforeSegment) {
+        List<String> replicas = firstSegmentByReplica.entrySet().stream()
+                .filter(hold -> hold.getValue() < beforeSegment && isAbsent.test(hold.getKey()))
+                .map(Map.Entry::getKey)
+                .toList();
+        replicas.forEach(this::release);
+        return replicas;
     }
 
     /**

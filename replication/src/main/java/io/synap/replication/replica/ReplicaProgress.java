@@ -20,6 +20,7 @@ final class ReplicaProgress {
     private static final int UNSYNCED_BATCHES_MAX = 4096;
 
     private static final long ALIVE_MILLIS = 2_000;
+    private static final long ABSENT_MILLIS = 60_000;
 
     /**
      * A batch of log records that was sent.
@@ -155,6 +156,11 @@ final class ReplicaProgress {
     /** Whether the replica is connected and has acknowledged recently. Replicas acknowledge at least once a second. */
     synchronized boolean isAlive(long nowMillis) {
         return isConnected() && nowMillis - lastAckMillis < ALIVE_MILLIS;
+    }
+
+    /** Whether the replica is disconnected, and has been silent for longer than a usual restart takes. */
+    synchronized boolean isAbsent(long nowMillis) {
+        return !isConnected() && nowMillis - lastAckMillis >= ABSENT_MILLIS;
     }
 
     /** Whether sending must pause until the replica has acknowledged more batches as synced. */

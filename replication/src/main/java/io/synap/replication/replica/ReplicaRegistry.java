@@ -39,6 +39,12 @@ public final class ReplicaRegistry {
     public ReplicaRegistry(ReplicationStorage storage, ReplicationClocks clocks) {
         this.storage = storage;
         this.clocks = clocks;
+        storage.log().retentionHolds().setAbsenceCheck(this::isAbsent);
+    }
+
+    private boolean isAbsent(String name) {
+        ReplicaProgress replica = replicasByName.get(name);
+        return replica != null && replica.isAbsent(clocks.stateMillis().getAsLong());
     }
 
     /**

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  * snapshots.
  */
 final class HistoryReclaimPolicy {
-    private static final long URGENT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long URGENT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
     /** The extra pause per byte of the last snapshot. It limits these snapshots to 50 MB per second on average. */
     private static final long PAUSE_NANOS_PER_BYTE = 20;
@@ -42,10 +42,10 @@ final class HistoryReclaimPolicy {
         long snapshotBytes = snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes();
         // Events in history files are also in the log until it is trimmed. Trim the log once it exceeds both a snapshot
         // and the disk space that is left for history files.
-        boolean mustTrimLog = logBytes > Math.max(snapshotBytes, historyFiles.spareDiskBytes())
-                && historyFiles.stats().files() > 0;
-        boolean urgent = mustTrimLog || !historyFiles.hasDiskSpace();
+        boolean mustTrimLog =
+                logBytes > Math.max(snapshotBytes, historyFiles.spareDiskBytes()) && historyFiles.isInUse();
         long reclaimableBytes = historyFiles.reclaimableBytes();
+        boolean urgent = mustTrimLog || historyFiles.isFull() || reclaimableBytes > historyFiles.spareDiskBytes();
         long pauseNanosMin = (urgent ? URGENT_PAUSE_NANOS : PAUSE_NANOS) + snapshotBytes * PAUSE_NANOS_PER_BYTE;
         if ((reclaimableBytes == 0 && !mustTrimLog) || pauseNanos < pauseNanosMin) {
             return false;

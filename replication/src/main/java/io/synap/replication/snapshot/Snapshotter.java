@@ -308,6 +308,9 @@ public final class Snapshotter implements AutoCloseable {
         List<SnapshotInfo> snapshots = manifest.manifest().snapshots();
         historyFiles.observeDisk(
                 freeDiskBytes, snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes());
+        if (releaseLogOfAbsentReplicas(snapshots)) {
+            return true;
+        }
         // The triggers, in order: log growth, low disk space, reclaimable history files, the retry of a failure, and
         // the periodic interval if anything was written.
         return logGrowthBytes >= options.logBytes()
@@ -339,6 +342,23 @@ public final class Snapshotter implements AutoCloseable {
         return logGrowthBytes >= SMALL_LOG_BYTES
                 && logGrowthBytes > freeDiskBytes / 2
                 && lastSnapshotBytes < freeDiskBytes;
+    }
+
+    /**
+     * On a full disk, stops retaining the log for absent replicas, and returns whether there were any. Their holds would
+     * never reach the size limit, because writes are refused.
+     */
+    private boolean releaseLogOfAbsentReplicas(List<SnapshotInfo> snapshots) {
+        if (log.capacity() == LogCapacity.ENOUGH && (historyFiles.hasDiskSpace() || !historyFiles.isInUse())) {
+            return false;
+        }
+        List<String> replicas = log.retentionHolds()
+                .releaseAbsent(log.segmentsFrom(logRetentionStart(snapshots)).getFirst());
+        replicas.forEach(name -> LOG.warn(
+                "the disk is full, so the log is no longer kept for the disconnected replica {}; it will need a full"
+                        + " sync",
+                name));
+        return !replicas.isEmpty();
     }
 
     /** The size of the log that is retained for these snapshots; 0 if it is a single segment. */

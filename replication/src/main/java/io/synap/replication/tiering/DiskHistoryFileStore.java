@@ -60,6 +60,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      */
     private static final long FAILING_DISK_UNWRITTEN_BYTES_MAX = 4 * UNWRITTEN_BYTES_MAX;
 
+    /** The disk space that is assumed for the next reseal: the usual maximum size of a file. */
+    private static final long RESEAL_BYTES = 4L << 20;
+
     private static final long STALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long POLL_MILLIS = 100;
     private static final int LOGGED_FILES_MAX = 10;
@@ -79,6 +82,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** The size of the newest snapshot. */
     private volatile long snapshotBytes;
+
+    private volatile boolean quorumLacksSpace;
+    private volatile boolean hasRefusedAppend;
 
     private DiskHistoryFileStore(HistoryFolder folder, HistoryFileStoreOptions options, boolean stepped, Clock clock) {
         this.folder = folder;
@@ -224,6 +230,50 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Whether more history files may be created: the disk has spare space, and the last write has not failed. */
     public boolean hasDiskSpace() {
         return spareDiskBytes() > 0 && !table.isFailing();
+    }
+
+    /** Reports whether other members' full disks have stopped history from growing. This store then cleans up too. */
+    public void setQuorumLacksSpace(boolean lacksSpace) {
+        quorumLacksSpace = lacksSpace;
+    }
+
+    /** Records that an append was refused for lack of disk space. */
+    public void recordRefusedAppend() {
+        hasRefusedAppend = true;
+    }
+
+    public boolean hasRefusedAppend() {
+        return hasRefusedAppend;
+    }
+
+    /** Whether the reserve matters to clients: there are files, or there would be some if the disk had space. */
+    public boolean isInUse() {
+        return hasRefusedAppend || stats().files() > 0;
+    }
+
+    /** Whether history cannot grow, because of this disk or those of other members. */
+    public boolean isFull() {
+        return quorumLacksSpace || !hasDiskSpace();
+    }
+
+    /** Whether history is full, or the spare space is smaller than the reserve. Clean-up is then not delayed. */
+    public boolean isDiskLow() {
+        return isFull() || spareDiskBytes() < options.diskReserveBytes();
+    }
+
+    /**
+     * Whether history is full, and another reseal may use the reserve. Its copy takes space at once, but its source is
+     * deleted only after two snapshots. Reseals therefore pause while the files that await deletion are larger than the
+     * remaining space, which leaves about half of the free space to the log. The free space of other members is not
+     * known, and is assumed to be their reserve.
+     */
+    public boolean canResealInReserve() {
+        if (!isFull() || table.isFailing() || unwrittenBytes() > RESEAL_BYTES) {
+            return false;
+        }
+        long pendingBytes = table.releasedBytes() + unwrittenBytes();
+        return pendingBytes + RESEAL_BYTES < flusher.freeBytes() - snapshotBytes
+                && (!quorumLacksSpace || pendingBytes <= options.diskReserveBytes() / 2);
     }
 
     /** Whether a follower or replica may apply the next operation. */

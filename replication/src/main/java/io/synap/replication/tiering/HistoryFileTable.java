@@ -421,6 +421,11 @@ final class HistoryFileTable {
         return bytes;
     }
 
+    /** The size of the released files on disk, whatever delays their deletion. */
+    synchronized long releasedBytes() {
+        return released.stream().mapToLong(state -> state.fileBytes).sum();
+    }
+
     // --- Queries ---
 
     synchronized List<HistoryFileId> select(Predicate<HistoryFileState> filter) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.replication.AwaitConditions;
 import io.synap.replication.TestNode;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ShardSequenceVector;
@@ -11,6 +12,8 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.segment.WalSegmentNames;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -430,6 +433,27 @@ class PrimaryReplicaTest {
             pair.runUntil(() -> pair.follower.status().problem().contains("replication.log_bytes_max"));
 
             pair.rate = 0;
+            pair.runUntil(() -> pair.shown && pair.isSame());
+        }
+    }
+
+    @Test
+    void fullDiskEndsTheWalHoldOfAnAbsentReplica() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(21)) {
+            pair.primary.set(1, "key", new byte[5]);
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            ShardSequenceVector needed = ShardSequenceVector.of(pair.replica.state()::sequence);
+            pair.cut();
+            DiskHistoryFileStore history = pair.primary.persistence().historyFiles();
+            history.setOptions(new HistoryFileStoreOptions(0, Long.MAX_VALUE));
+            history.recordRefusedAppend();
+            writeSnapshots(pair);
+            assertThat(pair.primary.log().oldestSequences().isWithin(needed)).isTrue();
+
+            pair.skippedMillis.set(60_000);
+
+            AwaitConditions.awaitTrue(
+                    () -> !pair.primary.log().oldestSequences().isWithin(needed));
             pair.runUntil(() -> pair.shown && pair.isSame());
         }
     }

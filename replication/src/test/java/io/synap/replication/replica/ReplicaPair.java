@@ -59,7 +59,11 @@ final class ReplicaPair implements AutoCloseable {
     /** The monotonic clock. Only steps and the test advance it. */
     private final AtomicLong nanos = new AtomicLong(System.nanoTime());
 
-    private final ReplicationClocks clocks = new ReplicationClocks(nanos::get, System::currentTimeMillis);
+    /** How far the test has advanced the time of the state. */
+    final AtomicLong skippedMillis = new AtomicLong();
+
+    private final ReplicationClocks clocks =
+            new ReplicationClocks(nanos::get, () -> System.currentTimeMillis() + skippedMillis.get());
     private @Nullable ReplicationSender sender;
     private List<ReplicationMessage> greeting = List.of();
 

@@ -7,6 +7,7 @@ import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.server.cluster.sharding.ShardGroupScope;
+import io.synap.server.core.tiering.LostEventLocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,10 +76,22 @@ final class DoctorCommand implements Callable<Integer> {
             System.out.println("NOTE    the directory has " + scope);
         }
         System.out.println(report.describe());
+        if (report.lacksHistory()) {
+            printLostEvents(doctor, directory, report);
+        }
         if (repair && report.isRepairable()) {
             System.out.println(report.lacksHistory() ? "repaired, except for the LOSS." : "repaired.");
         }
         return report;
+    }
+
+    private static void printLostEvents(DataDirectoryDoctor doctor, Path directory, IntegrityReport report) {
+        System.out.println("The events in the lost files:");
+        try {
+            LostEventLocator.describe(doctor, directory, report).forEach(line -> System.out.println("  " + line));
+        } catch (IOException e) {
+            System.out.println("  unknown, because the data cannot be loaded: " + e.getMessage());
+        }
     }
 
     private int exitCodeOf(IntegrityReport report) {

@@ -70,7 +70,6 @@ public final class NodeHistory {
     private volatile Predicate<HistoryFileId> lossCheck = _ -> false;
     private volatile @Nullable DiskHistoryFileStore store;
     private volatile long readTimeoutMillis;
-    private volatile boolean hasRefusedAppend;
 
     /** The last blocking load that timed out. */
     private volatile @Nullable HistoryLoad timedOutLoad;
@@ -144,12 +143,16 @@ public final class NodeHistory {
      */
     public void setMemberWithFullDisk(String name) {
         memberWithFullDisk = name;
+        DiskHistoryFileStore fileStore = store;
+        if (fileStore != null) {
+            fileStore.setQuorumLacksSpace(!name.isEmpty());
+        }
     }
 
     /** Whether history may grow. */
     public boolean hasDiskSpace() {
         DiskHistoryFileStore fileStore = store;
-        return fileStore != null && fileStore.hasDiskSpace() && memberWithFullDisk.isEmpty();
+        return fileStore != null && !fileStore.isFull();
     }
 
     /**
@@ -157,7 +160,8 @@ public final class NodeHistory {
      * second case covers a room that never got any history because all its appends were refused.
      */
     public boolean dependsOnDiskSpace() {
-        return hasRefusedAppend || isUsed();
+        DiskHistoryFileStore fileStore = store;
+        return (fileStore != null && fileStore.hasRefusedAppend()) || isUsed();
     }
 
     /** The store of history files; null without persistence. */
@@ -316,7 +320,7 @@ public final class NodeHistory {
             shard.unlock();
         }
         if (isDiskFull) {
-            hasRefusedAppend = true;
+            fileStore.recordRefusedAppend();
             String member = memberWithFullDisk;
             throw LimitHitCounter.DISK.recordRefusal(new SynapException(
                     ErrorCode.DISK_FULL,

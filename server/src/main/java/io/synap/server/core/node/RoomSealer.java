@@ -4,15 +4,18 @@ import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationWriter;
 import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.oplog.StreamOperationCodec;
 import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.lang.ref.Reference;
 import java.security.SecureRandom;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -169,14 +172,23 @@ public final class RoomSealer {
      * Rewrites one history file without the events that were removed before the given engine time; returns whether
      * there was such a file.
      *
-     * @param isIntact selects the files that may be rewritten; it is called under the shard's lock
+     * <p>While disk space is low, a sparse file is rewritten regardless of that time.
+     *
+     * @param isIntact whether the shard's next file may be rewritten now; it is called under the shard's lock
      */
     public boolean reseal(int index, long removedBefore, Predicate<HistoryFileId> isIntact, ShardAccessor access) {
+        DiskHistoryFileStore store = Objects.requireNonNull(history.store());
+        boolean isDiskLow = store.isDiskLow();
+        Predicate<SealedHistoryFile> isDue =
+                file -> file.erasurePendingSince() < removedBefore || (isDiskLow && file.isSparse());
+        HistoryFileId target = HistoryFileId.random(idGenerator);
         ToLongFunction<Shard> resealFirst = shard -> {
             ShardHistory rooms = shard.streams().history();
             for (StreamRoom room : rooms.resealable()) {
-                StreamOperation next =
-                        rooms.nextReseal(room, removedBefore, isIntact, HistoryFileId.random(idGenerator));
+                StreamOperation.Reseal next = rooms.nextReseal(room, isDue, store::isStored, target);
+                if (next != null && !isIntact.test(next.source())) {
+                    return 0;
+                }
                 if (execute(shard, room, next, access)) {
                     reseals.increment();
                     return 1;

@@ -110,7 +110,7 @@ public final class ShardBatchWriter {
     public void applyLocked(OperationBatch batch, @Nullable StreamRoom replacedRoom) {
         idempotencyStamper.assertNoSession();
         prepareOperations(batch);
-        admission.requireDiskSpaceIfStoring(batch);
+        admission.requireDiskSpaceIfStoring(batch, access);
         access.transaction().locks.acquireMore(batch.shards());
         ensureValuesFit(batch);
         if (replacedRoom != null) {

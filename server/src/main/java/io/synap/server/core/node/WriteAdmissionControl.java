@@ -176,16 +176,16 @@ final class WriteAdmissionControl {
      *
      * @throws SynapException DISK_FULL
      */
-    void requireDiskSpaceIfStoring(OperationBatch batch) {
+    void requireDiskSpaceIfStoring(OperationBatch batch, ShardAccessor access) {
         for (int i = 0; logCapacity() != LogCapacity.ENOUGH && i < batch.count(); i++) {
-            if (estimateBytes(batch.operation(i)) != 0) {
+            if (bytesToAdmit(batch.operation(i), access) != 0) {
                 requireDiskSpace();
             }
         }
     }
 
     void admit(long operation, ShardAccessor access) {
-        long neededBytes = estimateBytes(operation);
+        long neededBytes = bytesToAdmit(operation, access);
         if (neededBytes == 0) {
             admitRemoval();
             return;
@@ -224,7 +224,7 @@ final class WriteAdmissionControl {
         long neededBytes = 0;
         boolean isKeyWrite = true;
         for (int i = 0; i < batch.count(); i++) {
-            neededBytes += estimateBytes(batch.operation(i));
+            neededBytes += bytesToAdmit(batch.operation(i), access);
             isKeyWrite &= isKeyOperation(batch.operation(i));
             node.history().admitAppend(batch.operation(i), access);
         }
@@ -472,6 +472,17 @@ final class WriteAdmissionControl {
             // The log is full, or the node no longer accepts writes. The next batch retries.
             overcommittedBytes = neededBytes;
         }
+    }
+
+    /**
+     * Like {@link #estimateBytes}. On a full disk, a change of an existing room's settings counts as a removal, because
+     * a shorter retention frees space.
+     */
+    private long bytesToAdmit(long operation, ShardAccessor access) {
+        boolean countsAsRemoval = EncodedOperation.type(operation) == OperationType.ROOM_CONFIGURE
+                && !hasDiskSpace()
+                && exactGrowth(operation, access) <= 0;
+        return countsAsRemoval ? 0 : estimateBytes(operation);
     }
 
     private long exactBatchGrowth(OperationBatch batch, int condition, ShardAccessor access) {

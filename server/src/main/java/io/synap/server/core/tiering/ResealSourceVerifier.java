@@ -13,10 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>One file at a time is read on a separate thread. The methods are confined to the sealing thread, and never block.
  */
 final class ResealSourceVerifier {
-    /**
-     * The timeout for the reseal of a verified file. It keeps a file that is never resealed, for example
-     * because it was trimmed, from blocking other verifications.
-     */
+    /** A file is verified again if its reseal has had to wait this long. */
     private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final DiskHistoryFileStore store;
@@ -55,6 +52,17 @@ final class ResealSourceVerifier {
     boolean isPending() {
         return isReading
                 || (fileId != null && store.isStored(fileId) && System.nanoTime() - verifiedNanos < VALID_NANOS);
+    }
+
+    /** Whether a file is intact and waits for its reseal. */
+    boolean hasVerifiedFile() {
+        return !isReading && isPending();
+    }
+
+    /** Forgets a verified file that is no longer due, for example after a trim, so that it does not block others. */
+    void discardVerifiedFile() {
+        fileId = null;
+        onVerified.run();
     }
 
     private void start(HistoryFileId candidate) {

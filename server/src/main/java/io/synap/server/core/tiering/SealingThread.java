@@ -30,6 +30,9 @@ public final class SealingThread implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SealingThread.class);
     private static final long RESEAL_CHECK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
+    /** The interval of the check for low disk space, and of the check for reseals while space is low. */
+    private static final long DISK_CHECK_MILLIS = 1000;
+
     /** The retry interval while the disk, the log or a script blocks sealing. */
     private static final long RETRY_MILLIS = 100;
 
@@ -48,8 +51,8 @@ public final class SealingThread implements AutoCloseable {
     private final Thread thread;
     private volatile boolean closed;
 
-    /** When history files are next checked for removed events; used only by the thread. */
-    private long nextResealCheckMillis;
+    /** When history files were last checked for removed events; used only by the thread. */
+    private long lastResealCheckMillis;
 
     /** The shard at which the next round starts, so that no shard starves on a slow disk; used only by the thread. */
     private int nextShard;
@@ -107,7 +110,7 @@ public final class SealingThread implements AutoCloseable {
             isDue |= node.engine().shard(index).isServed() && historyOf(index).isSealDue();
         }
         if (isDue || store.stats().files() > 0) {
-            var _ = signal.tryAcquire(isDue ? RETRY_MILLIS : RESEAL_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = signal.tryAcquire(isDue ? RETRY_MILLIS : DISK_CHECK_MILLIS, TimeUnit.MILLISECONDS);
         } else {
             signal.acquire();
         }
@@ -116,7 +119,11 @@ public final class SealingThread implements AutoCloseable {
     /** Executes at most one operation on each shard; returns whether there was any. */
     private boolean runRound(ShardAccessor access) {
         access.refreshClockAndBudget();
-        boolean isResealDue = access.now() >= nextResealCheckMillis;
+        boolean isResealDue =
+                access.now() - lastResealCheckMillis >= (store.isDiskLow() ? DISK_CHECK_MILLIS : RESEAL_CHECK_MILLIS);
+        boolean canUseReserve = isResealDue && store.canResealInReserve();
+        boolean hadVerifiedFile = verifier.hasVerifiedFile();
+        long resealsBefore = sealer.reseals();
         boolean madeProgress = false;
         try {
             for (int step = 0;
@@ -126,12 +133,13 @@ public final class SealingThread implements AutoCloseable {
                 if (history.isSealDue() || (isResealDue && history.hasResealable())) {
                     // Let requests that are waiting for this shard's lock run first.
                     node.engine().shard(nextShard).shardLock().yieldToParked();
-                    if (!node.history().canSeal() || !access.hasLogSpace(OPERATION_BYTES)) {
+                    boolean canSeal = node.history().canSeal();
+                    if (!(canSeal || canUseReserve) || !access.hasLogSpace(OPERATION_BYTES)) {
                         return madeProgress;
                     }
                     access.requireCanLogWrite();
                     // Prefer sealing. Otherwise reseal a verified file whose reseal delay has passed.
-                    madeProgress |= (history.isSealDue() && sealer.sealDue(nextShard, access))
+                    madeProgress |= (canSeal && history.isSealDue() && sealer.sealDue(nextShard, access))
                             || (isResealDue
                                     && sealer.reseal(
                                             nextShard,
@@ -140,8 +148,10 @@ public final class SealingThread implements AutoCloseable {
                                             access));
                 }
             }
-            if (isResealDue && !madeProgress && !verifier.isPending()) {
-                nextResealCheckMillis = access.now() + RESEAL_CHECK_MILLIS;
+            if (isResealDue && hadVerifiedFile && sealer.reseals() == resealsBefore) {
+                verifier.discardVerifiedFile();
+            } else if (isResealDue && !madeProgress && !verifier.isPending()) {
+                lastResealCheckMillis = access.now();
             }
         } catch (SynapException e) {
             LOG.debug("sealing pauses: {}", e.getMessage());

@@ -208,4 +208,17 @@ final class TransactionDiskFullTest {
         assertThat(client.call("EVAL", "return redis.call('LLEN', 'pending') + redis.call('XLEN', 'room')", "0"))
                 .isEqualTo(":1\r\n");
     }
+
+    @Test
+    void retentionAndTtlOfAnExistingRoomCanBeSetOnAFullDisk() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("XADD", "room", "1-1", "field", "value");
+        client.call("XADD", "room", "2-1", "field", "value");
+        capacity = LogCapacity.REMOVALS_ONLY;
+
+        assertThat(client.call("SCONFIGURE", "room", "MAXLEN", "1")).contains("EXISTS");
+        assertThat(client.call("XLEN", "room")).isEqualTo(":1\r\n");
+        assertThat(client.call("EXPIRE", "room", "100")).isEqualTo(":1\r\n");
+        assertThat(client.call("SCONFIGURE", "absent", "MAXLEN", "1")).startsWith("-MISCONF");
+    }
 }
