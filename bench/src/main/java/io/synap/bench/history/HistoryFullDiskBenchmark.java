@@ -108,6 +108,7 @@ public final class HistoryFullDiskBenchmark implements BenchmarkScenario {
 
         /** Appends until the disk is full, and returns the number of events. */
         long fill() throws IOException {
+            BenchRespClient.run(server.port(), "SCONFIGURE", ROOM, "MAXLEN", "1000000");
             long batches = 0;
             while (tryAppendAndConsume()) {
                 // Keep the write-ahead log short, so that it is history that fills the disk.
@@ -121,7 +122,8 @@ public final class HistoryFullDiskBenchmark implements BenchmarkScenario {
         Duration trimAndAwaitRecovery() throws IOException {
             double fullBytes = server.metric(FILE_BYTES);
             long startNanos = System.nanoTime();
-            var _ = BenchRespClient.queryLong(server.port(), "XTRIM", ROOM, "MAXLEN", "0");
+            // Retention keeps the dead letters, which XTRIM would remove.
+            BenchRespClient.run(server.port(), "SCONFIGURE", ROOM, "MAXLEN", Integer.toString(BATCH));
             while (server.metric(FILE_BYTES) > fullBytes - FREED_BYTES_MIN || !tryAppendAndConsume()) {
                 if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
                     throw new MeasurementException("the disk is still full " + TIMEOUT.toSeconds() + " s after a trim");

@@ -127,7 +127,7 @@ public enum BenchmarkSuite {
           reads block until they time out.
         - **full-disk**: random events of 8 KB, 1 % of them dead letters, fill a private tmpfs of 128 MiB up to its reserve.
           The room keeps 4 MB in memory. Log segments have 4 MB, and `SAVE` trims them during the fill only. After
-          `XTRIM`, the disk has recovered when the files have shrunk by 8 MiB and an append succeeds.
+          retention is lowered, the disk has recovered when the files have shrunk by 8 MiB and an append succeeds.
         """),
     PUBSUB("Benchmarks: pub/sub", """
         - **The load generator** is the same for all servers and runs in the benchmark's process: one

@@ -48,7 +48,7 @@ class HistoryCleanupTest {
                 fillDisk(server);
             }
 
-            server.redis.call("XTRIM", "r", "MAXLEN", "0");
+            server.redis.call("SCONFIGURE", "r", "MAXLEN", "1");
 
             Eventually.until(() -> files.stream().noneMatch(Files::exists));
             var _ = group.redrive(List.of(100L));
@@ -67,7 +67,7 @@ class HistoryCleanupTest {
             Files.delete(files.getFirst());
             fillDisk(server);
 
-            server.redis.call("XTRIM", "r", "MAXLEN", "0");
+            server.redis.call("SCONFIGURE", "r", "MAXLEN", "1");
 
             Eventually.until(() -> server.node().history().sealer().reseals() == 1);
             assertThat(server.store().missingOrDamagedFiles())
@@ -114,7 +114,7 @@ class HistoryCleanupTest {
             files = sealTwoFiles(server);
             var _ = rejectEveryHundredth(server);
             server.redis.call("SAVE");
-            server.redis.call("XTRIM", "r", "MINID", "110");
+            server.redis.call("SCONFIGURE", "r", "MAXLEN", Integer.toString(EVENTS - 110));
             assertThat(server.redis.call("RENAME", "r", "orders")).isEqualTo("OK");
         }
         Files.writeString(files.getFirst(), "damaged");
@@ -125,7 +125,7 @@ class HistoryCleanupTest {
         assertThat(LostEventLocator.describe(doctor, data, doctor.examine(data)))
                 .containsExactly(
                         name + ": room orders, offsets 0 to 100, 2 dead letters",
-                        name + ": room orders, offsets 110 to 255, 146 events");
+                        name + ": room orders, offsets 110 to 191, 82 events");
     }
 
     /** Returns the files in the order of their events. */
