@@ -61,6 +61,14 @@ public final class TopicPartitioner {
         return (murmur2(keyAddress, length) & 0x7fff_ffff) % partitions;
     }
 
+    /**
+     * The partition of a numbered request without a key. Fibonacci hashing spreads a session's publishes evenly, even if
+     * other commands take some of its numbers.
+     */
+    public static int partitionOfRequest(long session, long number, int partitions) {
+        return (int) Math.unsignedMultiplyHigh((session + number) * 0x9e3779b97f4a7c15L, partitions);
+    }
+
     static int murmur2(long address, int length) {
         int hash = SEED ^ length;
         int alignedLength = length & ~3;

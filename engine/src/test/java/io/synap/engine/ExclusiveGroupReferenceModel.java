@@ -34,11 +34,13 @@ final class ExclusiveGroupReferenceModel {
     private final Set<Bytes> releasing = new HashSet<>();
 
     private final Map<Integer, Bytes> held = new HashMap<>();
+    private int partitions;
     private long generation;
     private boolean assignmentKnown = true;
 
     ExclusiveGroupReferenceModel(TopicOperation.CreateGroup settings) {
         this.settings = settings;
+        this.partitions = settings.partitions();
     }
 
     long generation() {
@@ -126,6 +128,18 @@ final class ExclusiveGroupReferenceModel {
         return wrong;
     }
 
+    @Nullable
+    ErrorCode grow(int count) {
+        if (count <= partitions) {
+            return ErrorCode.INVALID_ARGUMENT;
+        }
+        partitions = count;
+        if (!members.isEmpty()) {
+            nextGeneration();
+        }
+        return null;
+    }
+
     boolean resume(long now) {
         List.copyOf(members.keySet()).forEach(member -> renew(member, now));
         return !members.isEmpty();
@@ -180,7 +194,7 @@ final class ExclusiveGroupReferenceModel {
         if (!assignmentKnown) {
             hold(actual);
         }
-        assertThat(actual).hasSize(members.isEmpty() ? 0 : settings.partitions() - held.size());
+        assertThat(actual).hasSize(members.isEmpty() ? 0 : partitions - held.size());
         assertThat(members.isEmpty() || most - least <= 1 || !held.isEmpty())
                 .as("balanced")
                 .isTrue();
@@ -191,7 +205,7 @@ final class ExclusiveGroupReferenceModel {
         }
         owners = actual;
         assignmentKnown = true;
-        for (int partition = 0; partition < settings.partitions(); partition++) {
+        for (int partition = 0; partition < partitions; partition++) {
             long offset = state.committed().get(partition);
             long expected = committed.getOrDefault(partition, ExclusiveGroupState.NONE);
             if (offset != expected) {
@@ -202,7 +216,7 @@ final class ExclusiveGroupReferenceModel {
 
     /** A partition held by a member that releases partitions has no other owner before it is released. */
     private void hold(Map<Integer, Bytes> actual) {
-        for (int partition = 0; partition < settings.partitions(); partition++) {
+        for (int partition = 0; partition < partitions; partition++) {
             Bytes last = held.getOrDefault(partition, owners.get(partition));
             held.remove(partition);
             if (last != null && releasing.contains(last) && !owns(actual, last, partition)) {
@@ -224,7 +238,7 @@ final class ExclusiveGroupReferenceModel {
     private void assertStuck(Map<Integer, Bytes> actual, int most) {
         Map<Bytes, Integer> shares = new HashMap<>();
         actual.values().forEach(member -> shares.merge(member, 1, Integer::sum));
-        int floor = members.isEmpty() ? 0 : settings.partitions() / members.size();
+        int floor = members.isEmpty() ? 0 : partitions / members.size();
         owners.forEach((partition, owner) -> {
             if (members.containsKey(owner) && !owns(actual, owner, partition)) {
                 assertThat(shares.getOrDefault(owner, 0)).isBetween(floor, most);
@@ -258,7 +272,7 @@ final class ExclusiveGroupReferenceModel {
 
     private @Nullable ErrorCode whyWrong(List<PartitionOffset> offsets) {
         for (PartitionOffset offset : offsets) {
-            if (offset.partition() < 0 || offset.partition() >= settings.partitions()) {
+            if (offset.partition() < 0 || offset.partition() >= partitions) {
                 return ErrorCode.PARTITION_NOT_FOUND;
             }
             if (offset.offset() < 0) {

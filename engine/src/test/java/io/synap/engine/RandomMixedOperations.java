@@ -144,7 +144,8 @@ final class RandomMixedOperations {
                                 random.nextInt(3) * 100L,
                                 random.nextInt(3) * 9_000L,
                                 random.nextInt(3) * 400L,
-                                random.nextInt(3) == 0));
+                                random.nextInt(3) == 0),
+                        random.nextBoolean());
             case 1 -> random.nextInt(30) == 0 ? new StreamOperation.Delete(room) : append(room);
             case 2 -> new StreamOperation.TrimRoom(room, new Trim(Trim.By.LENGTH, false, random.nextInt(300), 0, 0));
             case 3 -> new StreamOperation.Remove(room, List.of(id(), id(), id()));

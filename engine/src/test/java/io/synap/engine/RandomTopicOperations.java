@@ -59,6 +59,8 @@ final class RandomTopicOperations {
             case 15 -> random.nextInt(10) == 0 ? new TopicOperation.ResumeSessions() : advance();
             case 16, 17, 18, 19, 20 -> advance();
             case 21, 22, 23, 24, 25, 26, 27, 28, 29, 30 -> new TopicOperation.Heartbeat(group, member);
+            case 33 -> new TopicOperation.GrowTopic(topic(), random.nextInt(1, PARTITIONS_MAX));
+            case 34 -> new TopicOperation.GrowGroup(group, random.nextInt(1, PARTITIONS_MAX));
             case 31, 32 -> new TopicOperation.Commit(group, Bytes.EMPTY, 0, offsets());
             default ->
                 new TopicOperation.Commit(

@@ -74,6 +74,8 @@ final class TopicDeterminismTest {
         return switch (operation) {
             case TopicOperation.CreateTopic create ->
                 topics.putIfAbsent(create.topic(), create.partitions()) == null ? null : ErrorCode.TOPIC_EXISTS;
+            case TopicOperation.GrowTopic grow -> growTopic(grow);
+            case TopicOperation.GrowGroup grow -> on(grow.group(), group -> group.grow(grow.partitions()));
             case TopicOperation.DeleteTopic delete ->
                 topics.remove(delete.topic()) == null ? ErrorCode.TOPIC_NOT_FOUND : null;
             case TopicOperation.CreateGroup create ->
@@ -90,6 +92,15 @@ final class TopicDeterminismTest {
             case TopicOperation.ResetOffsets reset -> on(reset.group(), group -> group.reset(reset.offsets()));
             case TopicOperation.ResumeSessions ignored -> throw new AssertionError("concerns all groups");
         };
+    }
+
+    private @Nullable ErrorCode growTopic(TopicOperation.GrowTopic grow) {
+        Integer before = topics.get(grow.topic());
+        if (before == null) {
+            return ErrorCode.TOPIC_NOT_FOUND;
+        }
+        topics.put(grow.topic(), Math.max(before, grow.partitions()));
+        return grow.partitions() > before ? null : ErrorCode.INVALID_ARGUMENT;
     }
 
     private interface Action {

@@ -54,6 +54,9 @@ public final class EncodedOperation {
     /** Returns the lowest feature level (data format version) that a node must support to read the operation. */
     public static int featureLevel(long operation) {
         byte type = type(operation);
+        if (type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.compactsExisting(operation)) {
+            return OperationType.TOPIC_CHANGES_LEVEL;
+        }
         if ((type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation))
                 || (type == OperationType.SHARED_CREATE
                         && SharedGroupOperationCodec.continuesDeliveryNumbers(operation))) {

@@ -181,6 +181,12 @@ public final class OperationType {
     public static final byte RECORD_PUT = RECORD_FIRST;
     public static final byte RECORD_REMOVE = 75;
 
+    /** Raise the partition count of a topic. */
+    public static final byte TOPIC_GROW = 76;
+
+    /** Raise the partition count of an exclusive group. */
+    public static final byte TOPIC_GROUP_GROW = 77;
+
     /** The first item type that occurs only in images: queues, then rooms, topics, sessions, records. */
     public static final byte IMAGE_FIRST = 80;
     /** A queue with its settings and counts. */
@@ -237,6 +243,9 @@ public final class OperationType {
     /** The feature level from which a seal can include the last chunk of a room. */
     static final int LAST_CHUNK_SEAL_LEVEL = 8;
 
+    /** The feature level of added partitions, and of the compaction of existing events. */
+    public static final int TOPIC_CHANGES_LEVEL = 8;
+
     private OperationType() {}
 
     /** Whether the type is an operation or image item of shard migration. */
@@ -255,6 +264,9 @@ public final class OperationType {
 
     /** The feature level from which an operation exists. */
     static int featureLevel(byte type) {
+        if (type == TOPIC_GROW || type == TOPIC_GROUP_GROW) {
+            return TOPIC_CHANGES_LEVEL;
+        }
         // Level 2 covers COLLECTION, REMEMBER and ROOM_EXPIRE to ROOM_LEFT. HISTORY_LEVEL covers ROOM_SEAL to
         // MOVE_HOLD.
         boolean isAboveFirstLevel = type == COLLECTION
@@ -299,7 +311,7 @@ public final class OperationType {
 
     /** Whether it is an operation on topics or exclusive groups. */
     public static boolean isTopicOperation(byte type) {
-        return type >= TOPIC_FIRST && type < RECORD_FIRST;
+        return (type >= TOPIC_FIRST && type < RECORD_FIRST) || type == TOPIC_GROW || type == TOPIC_GROUP_GROW;
     }
 
     /** Whether the type is an operation or image item of topics and exclusive groups. */
@@ -309,7 +321,7 @@ public final class OperationType {
 
     /** Whether the type is an operation or image item of system records. */
     public static boolean isSystemRecordType(byte type) {
-        return (type >= RECORD_FIRST && type < IMAGE_FIRST) || type == RECORD_ITEM;
+        return type == RECORD_PUT || type == RECORD_REMOVE || type == RECORD_ITEM;
     }
 
     /** Whether it is an item that only images hold. */

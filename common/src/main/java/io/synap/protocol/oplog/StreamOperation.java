@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A change of event-stream rooms. The operation's key is the room's name; the bodies are:
  *
  * <pre>
- * ROOM_CONFIGURE  u8 mode (Mode), u8 which settings are set (bits 0 to 4),
+ * ROOM_CONFIGURE  u8 mode (Mode), u8 which settings are set (bits 0 to 4; bit 5 is compactsExisting),
  *                 i64 eventsMax, i64 bytesMax, i64 ageMillisMax, u8 compacted; 0 for those not set;
  *                 i64 memoryBytes, only with bit 4
  * ROOM_DELETE     nothing
@@ -180,7 +180,16 @@ public sealed interface StreamOperation extends Operation {
         }
     }
 
-    record Configure(Bytes room, Mode mode, Settings settings) implements StreamOperation {}
+    /**
+     * Creates a room or changes its settings.
+     *
+     * @param compactsExisting whether compaction also covers the events that the room already has
+     */
+    record Configure(Bytes room, Mode mode, Settings settings, boolean compactsExisting) implements StreamOperation {
+        public Configure(Bytes room, Mode mode, Settings settings) {
+            this(room, mode, settings, /* compactsExisting= */ false);
+        }
+    }
 
     record Delete(Bytes room) implements StreamOperation {}
 

@@ -29,6 +29,7 @@ public final class StreamOperationCodec {
     private static final int SETS_BYTES_MAX = 2;
     private static final int SETS_AGE_MAX = 4;
     private static final int SETS_COMPACTED = 8;
+    private static final int COMPACTS_EXISTING = 32;
 
     /** The last byte of ROOM_SET_ID, which means that the id of a trimmed event is never assigned again. */
     private static final int FORBIDS_TRIMMED_IDS = 1;
@@ -101,7 +102,8 @@ public final class StreamOperationCodec {
                 | (settings.bytesMax() == null ? 0 : SETS_BYTES_MAX)
                 | (settings.ageMillisMax() == null ? 0 : SETS_AGE_MAX)
                 | (settings.compacted() == null ? 0 : SETS_COMPACTED)
-                | (settings.memoryBytes() == null ? 0 : SETS_MEMORY_BYTES);
+                | (settings.memoryBytes() == null ? 0 : SETS_MEMORY_BYTES)
+                | (configure.compactsExisting() ? COMPACTS_EXISTING : 0);
         writer.begin(OperationType.ROOM_CONFIGURE, configure.room())
                 .putByte(configure.mode().code())
                 .putByte(presentMask)
@@ -112,6 +114,11 @@ public final class StreamOperationCodec {
         if (settings.memoryBytes() != null) {
             writer.putLong(settings.memoryBytes());
         }
+    }
+
+    /** Whether a ROOM_CONFIGURE also compacts the existing events. */
+    public static boolean compactsExisting(long operation) {
+        return (RawMemory.getByte(EncodedOperation.valueAddress(operation) + 1) & COMPACTS_EXISTING) != 0;
     }
 
     /** Whether a ROOM_CONFIGURE has the setting memoryBytes. */
@@ -206,7 +213,8 @@ public final class StreamOperationCodec {
                 RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().wrap(operation);
         return switch (EncodedOperation.type(operation)) {
-            case OperationType.ROOM_CONFIGURE -> new Configure(room, Mode.of(body.getByte()), readSettings(body));
+            case OperationType.ROOM_CONFIGURE ->
+                new Configure(room, Mode.of(body.getByte()), readSettings(body), compactsExisting(operation));
             case OperationType.ROOM_DELETE -> new StreamOperation.Delete(room);
             case OperationType.ROOM_APPEND -> new Append(room, body.getByte() != 0, readTrim(body), readEvents(body));
             case OperationType.ROOM_TRIM -> new TrimRoom(room, readTrim(body));

@@ -92,6 +92,12 @@ public sealed interface TopicOperation extends Operation {
 
     record DeleteGroup(Bytes group) implements TopicOperation {}
 
+    /** Raises a topic's partition count. Separate operations create its rooms, and extend its groups. */
+    record GrowTopic(Bytes topic, int partitions) implements TopicOperation {}
+
+    /** Raises a group's partition count, which starts a generation if the group has members. */
+    record GrowGroup(Bytes group, int partitions) implements TopicOperation {}
+
     /**
      * Adds a member, which starts a generation, or renews the session of an existing member.
      *

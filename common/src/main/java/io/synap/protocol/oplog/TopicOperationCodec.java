@@ -22,6 +22,14 @@ public final class TopicOperationCodec {
                 writer.begin(OperationType.TOPIC_CREATE, create.topic())
                         .putInt(create.partitions())
                         .end();
+            case TopicOperation.GrowTopic grow ->
+                writer.begin(OperationType.TOPIC_GROW, grow.topic())
+                        .putInt(grow.partitions())
+                        .end();
+            case TopicOperation.GrowGroup grow ->
+                writer.begin(OperationType.TOPIC_GROUP_GROW, grow.group())
+                        .putInt(grow.partitions())
+                        .end();
             case TopicOperation.DeleteTopic delete ->
                 writer.begin(OperationType.TOPIC_DELETE, delete.topic()).end();
             case TopicOperation.CreateGroup create ->
@@ -82,6 +90,8 @@ public final class TopicOperationCodec {
     private static TopicOperation decode(byte type, Bytes name, OperationBodyReader body) {
         return switch (type) {
             case OperationType.TOPIC_CREATE -> new TopicOperation.CreateTopic(name, body.getInt());
+            case OperationType.TOPIC_GROW -> new TopicOperation.GrowTopic(name, body.getInt());
+            case OperationType.TOPIC_GROUP_GROW -> new TopicOperation.GrowGroup(name, body.getInt());
             case OperationType.TOPIC_DELETE -> new TopicOperation.DeleteTopic(name);
             // Fields: source type, source name, partition count, assignment strategy, session timeout.
             case OperationType.TOPIC_GROUP_CREATE ->

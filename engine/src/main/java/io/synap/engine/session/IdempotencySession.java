@@ -36,7 +36,7 @@ final class IdempotencySession extends CopyOnWriteUnit {
     /** The results of request numbers up to this one were discarded. */
     long discardedUpTo;
     /** The highest request number and part that was executed. */
-    private long highestRequestNumber;
+    long highestRequestNumber;
 
     private int highestPart;
 

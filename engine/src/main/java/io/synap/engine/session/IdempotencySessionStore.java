@@ -113,6 +113,12 @@ public final class IdempotencySessionStore implements DataTypeStore {
                 != null;
     }
 
+    /** The highest request number that the session has executed in this shard; 0 if there is none. */
+    public long highestRequestNumber(IdempotencySessionId id) {
+        IdempotencySession session = table.find(id.high(), id.low());
+        return session == null ? 0 : session.highestRequestNumber;
+    }
+
     /** Whether a request with a higher number was executed. */
     public boolean hasExecutedAfter(IdempotencySessionId id, long requestNumber) {
         IdempotencySession session = table.find(id.high(), id.low());

@@ -20,7 +20,7 @@ final class RoomDigest {
             room.config.eventsMax(),
             room.config.bytesMax(),
             room.config.ageMillisMax(),
-            room.config.compacted() ? 1 : 0,
+            RoomImageCodec.compactionState(room),
             room.compactedFrom,
             room.nextOffset,
             room.skipPending ? 1 : 0,

@@ -11,7 +11,7 @@ import io.synap.protocol.oplog.OperationType;
  * <pre>
  * epoch, created, eventsMax, bytesMax, ageMillisMax, compactedFrom, nextOffset
  * last id (two fields), greatest removed id (two fields), entriesAdded
- * u8 compacted, trimmedTo, u8 skipPending
+ * u8 compactionState, trimmedTo, u8 skipPending
  * expiry deadline, only if it is set or memoryBytes follows
  * memoryBytes, only if it is set
  * </pre>
@@ -26,7 +26,14 @@ final class RoomImageCodec {
     /** The value of {@code trimmedTo} if the image does not contain it. */
     static final long UNKNOWN = -1;
 
+    private static final byte COMPACTION_PENDING = 2;
+
     private RoomImageCodec() {}
+
+    /** Returns 0 without compaction, 1 with it, and 2 while the existing events are being compacted. */
+    static byte compactionState(StreamRoom room) {
+        return room.isCompactionPending ? COMPACTION_PENDING : (byte) (room.config.compacted() ? 1 : 0);
+    }
 
     static long bytes(StreamRoom room) {
         return room.itemBytes(BYTES + 2 * Long.BYTES);
@@ -46,7 +53,7 @@ final class RoomImageCodec {
         RawMemory.putLong(at + 72, room.maxDeletedIdMillis);
         RawMemory.putLong(at + 80, room.maxDeletedIdNumber);
         RawMemory.putLong(at + 88, room.entriesAdded);
-        RawMemory.putByte(at + 96, (byte) (room.config.compacted() ? 1 : 0));
+        RawMemory.putByte(at + 96, compactionState(room));
         RawMemory.putLong(at + 97, room.trimmedTo);
         RawMemory.putByte(at + 105, (byte) (room.skipPending ? 1 : 0));
         RawMemory.putLong(at + BYTES, room.expiresAt);
@@ -69,7 +76,9 @@ final class RoomImageCodec {
         room.maxDeletedIdMillis = item.getLong();
         room.maxDeletedIdNumber = item.getLong();
         room.entriesAdded = item.getLong();
-        boolean compacted = item.getByte() != 0;
+        int compactionState = item.getByte();
+        boolean compacted = compactionState != 0;
+        room.isCompactionPending = compactionState == COMPACTION_PENDING;
         room.trimmedTo = item.hasMore() ? item.getLong() : UNKNOWN;
         room.skipPending = item.hasMore() && item.getByte() != 0;
         long deadline = item.hasMore() ? item.getLong() : 0;

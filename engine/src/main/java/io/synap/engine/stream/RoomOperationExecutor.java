@@ -76,10 +76,12 @@ final class RoomOperationExecutor {
             return;
         }
         StreamRoom.Config config = readConfig(room == null ? StreamRoom.Config.UNBOUNDED : room.config);
+        boolean compactsExisting =
+                room != null && config.compacted() && StreamOperationCodec.compactsExisting(operation);
         outcome.setNumber(room == null ? 1 : 0);
         if (room == null) {
             room = create(operation, sequence, now);
-        } else if (config.equals(room.config)) {
+        } else if (config.equals(room.config) && !compactsExisting) {
             return;
         }
         units.beforeChange(room);
@@ -87,6 +89,9 @@ final class RoomOperationExecutor {
             store.setCompacted(room, config.compacted());
         }
         room.config = config;
+        if (compactsExisting) {
+            retention.compactor.start(room);
+        }
         var _ = retention.enforceSizeLimits(room);
         retention.rescheduleAgeTrim(room);
         chunks.freeDropped();
@@ -371,7 +376,7 @@ final class RoomOperationExecutor {
         long previousOffset = keys.findOther(room, event);
         keys.add(event);
         if (previousOffset >= 0) {
-            removeEvent(room, previousOffset);
+            store.deleteEvent(room, previousOffset);
         }
     }
 
@@ -404,7 +409,7 @@ final class RoomOperationExecutor {
             long offset = found ? StoredStreamEvent.offset(event) : -1;
             outcome.addItem(found ? null : ErrorCode.EVENT_NOT_FOUND, offset);
             if (found) {
-                removeEvent(room, offset);
+                store.deleteEvent(room, offset);
                 removed++;
             }
         }
@@ -419,19 +424,6 @@ final class RoomOperationExecutor {
         store.historyFiles.candidates.onRoomChanged(room);
         outcome.setNumber(count);
         outcome.markApplied(room.epoch);
-    }
-
-    /** Removes one event, and updates the room's highest deleted id (max-deleted-entry-id in Redis). */
-    private void removeEvent(StreamRoom room, long offset) {
-        units.beforeChange(room);
-        long event = room.event(offset);
-        long idMillis = StoredStreamEvent.idMillis(event);
-        long idNumber = StoredStreamEvent.idNumber(event);
-        if (EventId.compare(idMillis, idNumber, room.maxDeletedIdMillis, room.maxDeletedIdNumber) > 0) {
-            room.maxDeletedIdMillis = idMillis;
-            room.maxDeletedIdNumber = idNumber;
-        }
-        store.removeAt(room, room.chunkIndex(offset), offset);
     }
 
     void setLastId(long operation, OperationOutcome outcome) {

@@ -18,9 +18,11 @@ import io.synap.protocol.oplog.StreamOperation.Trim;
  * held in fields, which {@link #loadTrimRequest} or {@link #trimForRetention} sets.
  */
 final class RoomRetentionEnforcer {
+    final RoomCompactor compactor;
+
     private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
-    /** The rooms whose oldest event will exceed the age limit. Maps the key (deadline, epoch) to the room's number. */
+    /** The rooms whose oldest event will exceed the age limit, or whose compaction is pending. Maps the key (deadline, epoch) to the room's number. */
     private final OrderedIndex deadlines;
 
     // The parameters of the current trim.
@@ -42,6 +44,7 @@ final class RoomRetentionEnforcer {
     RoomRetentionEnforcer(ShardStreamStore store, StreamChunkAllocator chunks, SlabAllocator nodes) {
         this.store = store;
         this.chunks = chunks;
+        this.compactor = new RoomCompactor(store, chunks.units);
         this.deadlines = new OrderedIndex(nodes);
     }
 
@@ -278,6 +281,10 @@ final class RoomRetentionEnforcer {
     }
 
     private static long deadlineOf(StreamRoom room) {
+        if (room.isCompactionPending) {
+            // This time has passed, so the next step is due at once.
+            return room.createdMillis;
+        }
         long age = room.config.ageMillisMax();
         if (age == 0 || room.length == 0 || room.firstOffset() >= protectedOffset(room)) {
             return Long.MAX_VALUE;
@@ -291,13 +298,15 @@ final class RoomRetentionEnforcer {
         return deadlines.firstMajor();
     }
 
-    /** Removes at most this many events that are too old; returns how many. */
+    /** Processes at most this many events that are too old or await compaction; returns how many. */
     long trimExpiredEvents(long eventsMax, long now) {
         long removed = 0;
         while (removed < eventsMax && deadlines.firstMajor() <= now) {
             StreamRoom room = store.roomByNumber(deadlines.firstPayload());
             long cutoffMillis = now - room.config.ageMillisMax() + 1;
-            removed += trimForRetention(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
+            removed += room.isCompactionPending
+                    ? compactor.advance(room, eventsMax - removed)
+                    : trimForRetention(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
             rescheduleAgeTrim(room);
         }
         chunks.freeDropped();

@@ -16,6 +16,7 @@ import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -408,6 +409,19 @@ public final class ShardStreamStore implements DataTypeStore {
         }
     }
 
+    /** Removes one event, and updates the room's highest deleted id (max-deleted-entry-id in Redis). */
+    void deleteEvent(StreamRoom room, long offset) {
+        chunks.units.beforeChange(room);
+        long event = room.event(offset);
+        long idMillis = StoredStreamEvent.idMillis(event);
+        long idNumber = StoredStreamEvent.idNumber(event);
+        if (EventId.compare(idMillis, idNumber, room.maxDeletedIdMillis, room.maxDeletedIdNumber) > 0) {
+            room.maxDeletedIdMillis = idMillis;
+            room.maxDeletedIdNumber = idNumber;
+        }
+        removeAt(room, room.chunkIndex(offset), offset);
+    }
+
     /** Removes one event. */
     void removeAt(StreamRoom room, int chunkIndex, long offset) {
         StreamEventChunk chunk = room.chunk(chunkIndex);
@@ -453,6 +467,7 @@ public final class ShardStreamStore implements DataTypeStore {
         }
         room.compactionIndex = isEnabled ? newKeyIndex() : null;
         room.compactedFrom = isEnabled ? room.nextOffset : 0;
+        room.isCompactionPending = false;
     }
 
     CompactionKeyIndex newKeyIndex() {

@@ -37,7 +37,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
      * @param eventsMax the maximum number of events
      * @param bytesMax the maximum size of the events in bytes
      * @param ageMillisMax how long events are kept
-     * @param compacted whether an event replaces earlier ones with the same key, for events after this was switched on
+     * @param compacted whether an event replaces earlier ones with the same key
      * @param memoryBytes the size of the events above which the oldest ones are sealed, see {@link ShardHistory}
      */
     public record Config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted, long memoryBytes) {
@@ -74,6 +74,9 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     Config config = Config.UNBOUNDED;
     /** Events from this offset on are compacted, if the room is compacted. */
     long compactedFrom;
+
+    /** Whether the {@link RoomCompactor} is moving {@link #compactedFrom} towards the oldest event. */
+    boolean isCompactionPending;
 
     long nextOffset;
     /** Whether its last events may have been lost, so the next event must not reuse their offsets and ids. */
@@ -316,6 +319,11 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     /** The newest event; 0 if there is none. */
     public long lastEvent() {
         return chunkCount() == 0 ? 0 : chunk(chunkCount() - 1).lastEvent();
+    }
+
+    /** Whether the room has events that compaction neither covers nor is about to cover. */
+    public boolean hasUncompactedEvents() {
+        return length > 0 && !isCompactionPending && (!config.compacted() || firstOffset() < compactedFrom);
     }
 
     /** The event with this key in a compacted room; 0 if there is none. */

@@ -51,11 +51,11 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     private final long sessionTimeoutMillis;
     private final long createdMillis;
     private final TreeMap<byte[], ConsumerGroupMember> members = new TreeMap<>(Arrays::compareUnsigned);
-    private final @Nullable ConsumerGroupMember[] owners;
+    private @Nullable ConsumerGroupMember[] owners;
     /** For each partition the member that lost it and has not released it yet. */
-    private final @Nullable ConsumerGroupMember[] holders;
+    private @Nullable ConsumerGroupMember[] holders;
 
-    private final long[] committedOffsets;
+    private long[] committedOffsets;
     private long generation;
     /**
      * Whether a crash may have lost the latest generations. The next assignment then skips ahead, so that their numbers
@@ -179,6 +179,24 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
             }
         }
         var _ = releaseRevokedPartitions(member);
+    }
+
+    int partitions() {
+        return committedOffsets.length;
+    }
+
+    /** The size that {@link #grow} would add. */
+    long growthBytes(int partitions) {
+        return (long) PARTITION_BYTES * Math.max(0, partitions - partitions());
+    }
+
+    /** Adds partitions without owners and committed offsets; the caller must assign the partitions again. */
+    void grow(int partitions) {
+        int before = partitions();
+        owners = Arrays.copyOf(owners, partitions);
+        holders = Arrays.copyOf(holders, partitions);
+        committedOffsets = Arrays.copyOf(committedOffsets, partitions);
+        Arrays.fill(committedOffsets, before, partitions, ExclusiveGroupState.NONE);
     }
 
     void requestGenerationSkip() {

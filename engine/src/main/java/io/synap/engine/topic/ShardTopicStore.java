@@ -173,6 +173,9 @@ public final class ShardTopicStore implements DataTypeStore {
         ErrorCode error = switch (decoded) {
             case CreateTopic create -> createTopic(create, name, length, now);
             case TopicOperation.DeleteTopic ignored -> deleteTopic(name, length);
+            case TopicOperation.GrowTopic grow -> growTopic(grow, name, length);
+            case TopicOperation.GrowGroup grow ->
+                executeOnGroup(name, length, outcome, group -> growGroup(group, grow.partitions(), now));
             case CreateGroup create -> createGroup(create, name, length, now);
             case TopicOperation.DeleteGroup ignored -> deleteGroup(name, length);
             case Join join -> executeOnGroup(name, length, outcome, group -> join(group, join, sequence, now));
@@ -210,6 +213,11 @@ public final class ShardTopicStore implements DataTypeStore {
                         ? 0
                         : ExclusiveConsumerGroup.memberBytes(join.member().length());
             }
+            case TopicOperation.GrowGroup grow -> {
+                ExclusiveConsumerGroup group = groups.find(name, length);
+                yield group == null ? 0 : group.growthBytes(grow.partitions());
+            }
+            case TopicOperation.GrowTopic ignored -> 0;
             case TopicOperation.DeleteTopic ignored -> 0;
             case TopicOperation.DeleteGroup ignored -> 0;
             case TopicOperation.Leave ignored -> 0;
@@ -245,6 +253,32 @@ public final class ShardTopicStore implements DataTypeStore {
             return ErrorCode.TOPIC_EXISTS;
         }
         addTopic(new TopicMetadata(create.topic().toArray(), create.partitions(), now));
+        return null;
+    }
+
+    private @Nullable ErrorCode growTopic(TopicOperation.GrowTopic grow, long name, int length) {
+        TopicMetadata topic = topics.find(name, length);
+        if (topic == null) {
+            return ErrorCode.TOPIC_NOT_FOUND;
+        }
+        if (grow.partitions() <= topic.partitions) {
+            return ErrorCode.INVALID_ARGUMENT;
+        }
+        units.beforeChange(topic);
+        topic.partitions = grow.partitions();
+        partitionCounts.put(grow.topic(), topic.partitions);
+        return null;
+    }
+
+    private @Nullable ErrorCode growGroup(ExclusiveConsumerGroup group, int partitions, long now) {
+        if (partitions <= group.partitions()) {
+            return ErrorCode.INVALID_ARGUMENT;
+        }
+        units.beforeChange(group);
+        group.grow(partitions);
+        if (!group.members().isEmpty()) {
+            group.rebalance(now);
+        }
         return null;
     }
 

@@ -8,13 +8,13 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationType;
 
-/** The immutable metadata of a topic. Confined to its shard's lock. */
+/** The metadata of a topic. Confined to its shard's lock. */
 final class TopicMetadata extends CopyOnWriteUnit implements NameTableEntry {
     private static final int BODY_BYTES = 4 + 8;
     private static final int OVERHEAD_BYTES = 176;
 
     final byte[] name;
-    final int partitions;
+    int partitions;
     final long createdMillis;
 
     TopicMetadata(byte[] name, int partitions, long createdMillis) {

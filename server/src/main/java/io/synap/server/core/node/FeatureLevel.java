@@ -4,6 +4,7 @@ import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.OperationType;
 import java.nio.charset.StandardCharsets;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
@@ -76,6 +77,9 @@ public final class FeatureLevel {
 
     /** The level from which members know token revocations, and grants on the sessions resource. */
     public static final int TOKEN_REVOCATIONS = 8;
+
+    /** The level from which topics can be altered and deduplicate publishes, and compaction covers existing events. */
+    public static final int TOPIC_CHANGES = OperationType.TOPIC_CHANGES_LEVEL;
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 

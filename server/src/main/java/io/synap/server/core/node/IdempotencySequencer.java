@@ -70,6 +70,14 @@ public final class IdempotencySequencer {
         subsetOperations = subset.operations().iterator();
     }
 
+    public IdempotencySessionId sessionId() {
+        return session;
+    }
+
+    public long requestNumber() {
+        return requestNumber;
+    }
+
     /** Selects the operations with these numbers. Thread-safe. */
     public Subset subset(List<Integer> operations) {
         return new Subset(session, requestNumber, answeredBelow, operations);

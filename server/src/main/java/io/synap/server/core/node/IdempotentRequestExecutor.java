@@ -115,6 +115,26 @@ public final class IdempotentRequestExecutor {
         }
     }
 
+    /**
+     * Returns the reply that a shard has stored for the request, or null if the request was not executed there.
+     *
+     * @throws SynapException the stored error, or SESSION_NUMBER_PASSED if the shard can no longer tell
+     */
+    public byte @Nullable [] findStoredReply(IdempotencySequencer session, String command, int shard) {
+        access.begin(1L << shard);
+        try {
+            long probe = encodeRememberOperation(session, command, new byte[0]);
+            RequestStatus status = access.shard(shard).sessions().lookUpRequestStatus(probe);
+            if (status == RequestStatus.NEW || status == RequestStatus.TOO_MANY_SESSIONS) {
+                return null;
+            }
+            session.markOutcomeRecorded();
+            return storedReply(shard, probe, status, command);
+        } finally {
+            access.commit();
+        }
+    }
+
     private void completeSuspended(int replyShard, IdempotencySequencer session, String command, byte[] reply) {
         try {
             var _ = access.writeWithoutAdmission(

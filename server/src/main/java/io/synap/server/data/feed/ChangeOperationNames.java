@@ -123,6 +123,8 @@ final class ChangeOperationNames {
 
     private static void addTopicNames(@Nullable String[] names) {
         names[OperationType.TOPIC_CREATE] = "created";
+        names[OperationType.TOPIC_GROW] = "partitions_added";
+        names[OperationType.TOPIC_GROUP_GROW] = "group_partitions_added";
         names[OperationType.TOPIC_DELETE] = "deleted";
         names[OperationType.TOPIC_GROUP_CREATE] = "group_created";
         names[OperationType.TOPIC_GROUP_DELETE] = "group_deleted";

@@ -110,33 +110,27 @@ public final class StreamService {
     public OperationOutcome configure(NativeRange room, Mode mode, Settings requested) {
         ensureWritable(room);
         if (mode == Mode.CREATE || !Boolean.TRUE.equals(requested.compacted())) {
-            return validateAndConfigure(room, mode, requested);
+            return validateAndConfigure(room, mode, requested, /* compactsExisting= */ false);
         }
         // The transaction keeps the room from being sealed after the check.
         access.begin(1L << HashSlots.shardOf(room.address(), room.length()));
         try {
-            requireCompactable(room);
-            return validateAndConfigure(room, mode, requested);
+            return validateAndConfigure(room, mode, requested, mustCompactExisting(room, requested));
         } finally {
             access.commit();
         }
     }
 
-    /** @throws SynapException INVALID_ARGUMENT if compaction cannot be turned on, because the room has sealed events */
-    public void requireCompactable(NativeRange room) {
+    private boolean mustCompactExisting(NativeRange room, Settings requested) {
         try {
-            StreamRoom existing = lockAndFindRoom(room);
-            if (existing != null && !existing.config().compacted() && existing.sealedLength() > 0) {
-                throw new SynapException(
-                        ErrorCode.INVALID_ARGUMENT,
-                        "a room with sealed events cannot be compacted; trim them, or copy them to a compacted room");
-            }
+            return RoomCompactionRules.mustCompactExisting(access, lockAndFindRoom(room), requested);
         } finally {
             unlock();
         }
     }
 
-    private OperationOutcome validateAndConfigure(NativeRange room, Mode mode, Settings requested) {
+    private OperationOutcome validateAndConfigure(
+            NativeRange room, Mode mode, Settings requested, boolean compactsExisting) {
         if (mode != Mode.UPDATE) {
             StreamLimits.checkName(room.length());
         }
@@ -150,7 +144,7 @@ public final class StreamService {
         Bytes name = Bytes.of(room);
         Settings defaults = mode == Mode.UPDATE ? null : access.defaultRoomSettings(room);
         if (defaults == null) {
-            return execute(new StreamOperation.Configure(name, mode, settings));
+            return execute(new StreamOperation.Configure(name, mode, settings, compactsExisting));
         }
         Settings initialSettings = new Settings(
                 orDefault(settings.eventsMax(), defaults.eventsMax()),
@@ -163,7 +157,7 @@ public final class StreamService {
         try {
             OperationOutcome created = execute(new StreamOperation.Configure(name, Mode.CREATE, initialSettings));
             return mode == Mode.EITHER && created.rejection() == ErrorCode.ROOM_EXISTS
-                    ? execute(new StreamOperation.Configure(name, Mode.UPDATE, settings))
+                    ? execute(new StreamOperation.Configure(name, Mode.UPDATE, settings, compactsExisting))
                     : created;
         } finally {
             access.commit();

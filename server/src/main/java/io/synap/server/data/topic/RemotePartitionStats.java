@@ -46,6 +46,19 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         return combined;
     }
 
+    /** Fetches the statistics of rooms in any groups, and blocks. An element is null if the room does not exist. */
+    static List<@Nullable PartitionStats> fetchAll(ScatterGather groups, List<Bytes> rooms)
+            throws IOException, InterruptedException {
+        List<@Nullable PartitionStats> stats = new ArrayList<>();
+        rooms.forEach(_ -> stats.add(null));
+        PartitionStatsRequest request = new PartitionStatsRequest(rooms, /* withHistory= */ true);
+        // The mask -1 selects all shards.
+        for (List<PartitionStatsEntry> entries : groups.gather(TopicRpcs.PARTITION_STATS, -1L, () -> request)) {
+            entries.forEach(entry -> stats.set(entry.index(), entry.stats().orElse(null)));
+        }
+        return stats;
+    }
+
     /** Returns the union of both statistics; the argument's entries take precedence. */
     RemotePartitionStats merge(RemotePartitionStats newer) {
         Map<Bytes, Optional<PartitionStats>> merged = new HashMap<>(byRoom);

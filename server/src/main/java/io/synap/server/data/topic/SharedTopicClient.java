@@ -1,5 +1,6 @@
 package io.synap.server.data.topic;
 
+import io.synap.engine.topic.TopicState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -15,6 +16,7 @@ import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
+import io.synap.server.data.topic.TopicRpcs.AlterTopicRequest;
 import io.synap.server.data.topic.TopicRpcs.CreateTopicRequest;
 import io.synap.server.data.topic.TopicRpcs.DeleteTopicRequest;
 import java.util.List;
@@ -67,6 +69,43 @@ public final class SharedTopicClient {
         // The creation time is 0 until the topic has been created.
         SharedTopic requested = new SharedTopic(topic, SharedTopic.State.CREATING, partitions, 0, id, settings);
         throw suspend(TopicRpcs.CREATE, (attempt, _) -> new CreateTopicRequest(requested, Optional.of(attempt)));
+    }
+
+    /**
+     * Alters a topic through the coordinator. Returns false if the topic stays local, so that the caller must alter it. A
+     * topic that grows is shared even if it still fits into one group, because its shards can migrate during the retries
+     * of a publish.
+     */
+    public boolean alter(TopicState topic, TopicAlteration alteration) {
+        if (isResumed()) {
+            return true;
+        }
+        int partitions = alteration.partitionsAfter(topic.partitions());
+        boolean canSpread = partitions > topic.partitions()
+                && !groups.otherGroups().isEmpty()
+                && Long.bitCount(SharedTopic.shards(topic.name(), partitions)) > 1;
+        if (!isShared(topic.name()) && !canSpread) {
+            return false;
+        }
+        if (!groups.supportsLevel(ShardGroupTopology.FIRST, FeatureLevel.TOPIC_CHANGES)) {
+            throw new SynapException(
+                    ErrorCode.FEATURE_NOT_READY,
+                    "altering this topic needs feature level " + FeatureLevel.TOPIC_CHANGES
+                            + " in all shard groups; upgrade and start them");
+        }
+        throw suspend(
+                TopicRpcs.ALTER,
+                (attempt, _) -> new AlterTopicRequest(
+                        topic.name(),
+                        topic.createdMillis(),
+                        alteration.partitions(),
+                        alteration.changes(),
+                        Optional.of(attempt)));
+    }
+
+    /** Creates the deduplicator of this event loop. */
+    public TopicPublishDeduplicator newDeduplicator(TopicService topics) {
+        return new TopicPublishDeduplicator(executor, topics);
     }
 
     /** Deletes a shared topic through the coordinator. Returns false if the topic is not shared. */

@@ -4,7 +4,9 @@ import io.synap.engine.topic.TopicState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.IdempotencyLimits;
 import io.synap.protocol.oplog.SystemRecordOperation;
+import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.sharding.ColocationRules;
 import io.synap.server.cluster.sharding.MigrationRpcs;
 import io.synap.server.cluster.sharding.MigrationRpcs.ShareTopicsRequest;
@@ -21,11 +23,13 @@ import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopic.State;
 import io.synap.server.core.topology.SharedTopicTable;
 import io.synap.server.data.topic.SharedTopicCopyStore.Copies;
+import io.synap.server.data.topic.TopicRpcs.AlterTopicRequest;
 import io.synap.server.data.topic.TopicRpcs.CreateTopicRequest;
 import io.synap.server.data.topic.TopicRpcs.DeleteTopicRequest;
 import io.synap.server.data.topic.TopicRpcs.TopicCopiesResponse;
 import io.synap.server.data.topic.TopicRpcs.UpdateCopiesRequest;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,7 +53,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates and deletes shared topics, whose parts (metadata, partitions and consumer groups) span several shard groups.
+ * Creates, alters and deletes shared topics, whose parts (metadata, partitions and consumer groups) span several shard groups.
  * To share a topic is to convert a local one. A group in this class is a shard group: a Raft group that serves some of
  * the shards. The coordinator is active on the leader of group 1, and every group stores a copy of each shared topic's
  * metadata in its {@link SharedTopicCopyStore}.
@@ -60,8 +64,9 @@ import org.slf4j.LoggerFactory;
  * <ol>
  * <li>Group 1 commits the topic's pending {@link State}. From here on the change is never rolled back.
  * <li>The pending state is copied to every other group.
- * <li>The shards create or delete their parts of the topic, in {@link TopicPartExecutor}.
+ * <li>The shards create, alter or delete their parts of the topic, in {@link TopicPartExecutor}.
  * <li>Group 1 commits the result, an active or a removed topic, and copies it to every other group.
+ * <li>After an alteration, the shards extend the consumer groups, as part of the repair of active topics.
  * </ol>
  *
  * <p>Each step is idempotent, so the next request, or the background thread of any later leader, completes an
@@ -89,6 +94,9 @@ public final class SharedTopicCoordinator {
 
     private static final int TOPIC_OVERHEAD_BYTES = 256;
 
+    /** How long after a growth a publish can be retried, and its original can then still arrive. */
+    private static final Duration RETRY_WINDOW = Duration.ofMillis(2 * IdempotencyLimits.IDLE_MILLIS);
+
     private final ShardGroupRpcClient rpcClient;
     private final DataNode node;
     private final ShardGroupTopology topology;
@@ -115,6 +123,9 @@ public final class SharedTopicCoordinator {
     /** The most recently logged failure, kept to avoid duplicate log lines. Confined to the background thread. */
     private String lastLoggedFailure = "";
 
+    /** The end of the retry window of each topic that has grown recently. Confined to the background thread. */
+    private final Map<SharedTopic, Deadline> retryWindows = new HashMap<>();
+
     private SharedTopicCoordinator(ShardGroupRpcClient rpcClient) {
         this.rpcClient = rpcClient;
         this.node = rpcClient.node();
@@ -131,6 +142,8 @@ public final class SharedTopicCoordinator {
         coordinator.store.registerRpcHandlers();
         TopicPartExecutor.registerRpcHandlers(rpcClient, limits, coordinator.store);
         RemotePartitionStats.registerRpcHandlers(rpcClient);
+        rpcClient.registerShardHandler(TopicRpcs.FIND_PUBLISH, TopicPublishDeduplicator::searchShards);
+        coordinator.registerHandler(TopicRpcs.ALTER, AlterTopicRequest::attempt, coordinator::alter);
         coordinator.registerHandler(
                 TopicRpcs.CREATE, CreateTopicRequest::attempt, request -> coordinator.create(request.topic()));
         coordinator.registerHandler(
@@ -181,7 +194,7 @@ public final class SharedTopicCoordinator {
     }
 
     /**
-     * The loop of the background thread. It sleeps until it is woken up, and retries on a timer only after a failure.
+     * The loop of the background thread. It sleeps until it is woken up or a retry window ends, and retries on a timer only after a failure.
      */
     private void runBackgroundLoop() throws InterruptedException {
         while (true) {
@@ -189,10 +202,16 @@ public final class SharedTopicCoordinator {
             boolean isCoordinator = node.role() == ReplicationRole.PRIMARY
                     && topology.ownGroup() == ShardGroupTopology.FIRST
                     && (store.isUsed() || ColocationRules.canShareTopics(topology));
-            if (!isCoordinator || tryCompleteChangesAndRepair()) {
-                wakeUp.acquire();
-            } else {
+            if (isCoordinator && !tryCompleteChangesAndRepair()) {
                 var _ = wakeUp.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            } else if (isCoordinator && !retryWindows.isEmpty()) {
+                long nanos = retryWindows.values().stream()
+                        .mapToLong(Deadline::remainingNanos)
+                        .min()
+                        .orElseThrow();
+                var _ = wakeUp.tryAcquire(nanos, TimeUnit.NANOSECONDS);
+            } else {
+                wakeUp.acquire();
             }
         }
     }
@@ -228,6 +247,42 @@ public final class SharedTopicCoordinator {
         if (needsRepair.getAndSet(false)) {
             applyToShardsAndSyncCopies(topic -> topic.state() == State.ACTIVE);
         }
+        endRetryWindows();
+    }
+
+    /** Starts the retry windows of grown topics, whose copies all groups have confirmed, and ends the expired ones. */
+    private void endRetryWindows() throws IOException, InterruptedException {
+        retryWindows.keySet().removeIf(topic -> !topic.equals(table.find(topic.name())));
+        for (SharedTopic topic : table.all().values()) {
+            if (topic.state() == State.ACTIVE
+                    && topic.revision().hasGrownRecently()
+                    && retryWindows
+                            .computeIfAbsent(topic, _ -> node.scheduler().deadline(RETRY_WINDOW))
+                            .isExpired()) {
+                // The update wakes this thread, which then copies it to the other groups.
+                var _ = store.update(SystemRecordOperation.ANY_VERSION, List.of(topic.settled()), List.of());
+            }
+        }
+    }
+
+    /** Alters a topic, and shares it first if necessary. A retry applies the same values again. */
+    private void alter(AlterTopicRequest request) throws IOException, InterruptedException {
+        Bytes name = request.name();
+        convertToShared(List.of(name), 0);
+        SharedTopic current = table.find(name);
+        if (current == null || current.createdMillis() != request.createdMillis()) {
+            throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
+        }
+        node.featureLevel().use(FeatureLevel.TOPIC_CHANGES, /* isMember= */ true);
+        topology.otherGroups().forEach(group -> requireLevel(group, FeatureLevel.TOPIC_CHANGES));
+        TopicAlteration alteration = new TopicAlteration(request.partitions(), request.changes());
+        SharedTopic pending = current.altering(
+                alteration.partitionsAfter(current.partitions()),
+                alteration.initialSettings(RemotePartitionStats.fetchAll(
+                        rpcClient, TopicService.partitionRooms(name, current.partitions()))),
+                request.changes());
+        var _ = rpcClient.gather(TopicRpcs.CHECK, pending.shards(), () -> pending);
+        commitAndComplete(List.of(pending));
     }
 
     /** Creates a topic. A retry carries the same topic ID, and succeeds if that topic already exists. */
@@ -344,11 +399,22 @@ public final class SharedTopicCoordinator {
         if (pending.isEmpty()) {
             return;
         }
+        if (pending.stream().anyMatch(topic -> topic.state() == State.ALTERING)) {
+            // The background thread extends the consumer groups if this call fails before it has done so.
+            needsRepair.set(true);
+        }
         rpcClient.awaitCommitted();
         for (List<SharedTopic> page : splitIntoPages(pending)) {
             commitResults(page, TopicPartExecutor.execute(rpcClient, page));
         }
         syncAllGroups();
+        Set<Bytes> altered = pending.stream()
+                .filter(topic -> topic.state() == State.ALTERING)
+                .map(SharedTopic::name)
+                .collect(Collectors.toSet());
+        if (!altered.isEmpty()) {
+            applyToShardsAndSyncCopies(topic -> topic.state() == State.ACTIVE && altered.contains(topic.name()));
+        }
     }
 
     /**
@@ -415,16 +481,12 @@ public final class SharedTopicCoordinator {
         if (topology.leader(group) == null) {
             throw new SynapException(ErrorCode.NO_LEADER, "group " + group + " of the cluster has no leader");
         }
-        // The memory_bytes setting requires a newer release in the receiving group.
-        int level =
-                table.all().values().stream().anyMatch(topic -> topic.settings().memoryBytes() != null)
-                        ? FeatureLevel.HISTORY
-                        : TopicRpcs.UPDATE_COPIES.featureLevel();
-        if (!topology.supportsLevel(group, level)) {
-            throw new SynapException(
-                    ErrorCode.FEATURE_NOT_READY,
-                    "group " + group + " does not have feature level " + level + "; upgrade it");
-        }
+        requireLevel(
+                group,
+                table.all().values().stream()
+                        .mapToInt(SharedTopicCoordinator::featureLevelOf)
+                        .max()
+                        .orElse(FeatureLevel.SHARED_TOPICS));
         Copies confirmedCopies = confirmedCopiesByGroup.get(group);
         if (confirmedCopies != null && confirmedCopies.topics().equals(table.all())) {
             return;
@@ -439,6 +501,22 @@ public final class SharedTopicCoordinator {
         } catch (IOException | SynapException e) {
             throw new SynapException(
                     ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + e.getMessage());
+        }
+    }
+
+    /** The level from which a group can read this copy. */
+    private static int featureLevelOf(SharedTopic topic) {
+        if (topic.wasAltered()) {
+            return FeatureLevel.TOPIC_CHANGES;
+        }
+        return topic.settings().memoryBytes() != null ? FeatureLevel.HISTORY : FeatureLevel.SHARED_TOPICS;
+    }
+
+    private void requireLevel(int group, int level) {
+        if (!topology.supportsLevel(group, level)) {
+            throw new SynapException(
+                    ErrorCode.FEATURE_NOT_READY,
+                    "group " + group + " does not have feature level " + level + "; upgrade it");
         }
     }
 
@@ -471,11 +549,17 @@ public final class SharedTopicCoordinator {
         return current;
     }
 
-    /** Whether the copy is an active topic that group 1 lacks, or a newer topic with the same name. */
+    /** Whether the copy is an active topic that group 1 lacks, a later revision, or a newer topic with the same name. */
     private boolean shouldAdopt(SharedTopic copy) {
         TopicState active = copy.visible();
         SharedTopic local = table.find(copy.name());
-        return active != null && (local == null || (local.id() != copy.id() && isNewer(active, local)));
+        return active != null
+                && (local == null || (local.id() == copy.id() ? isLaterRevision(copy, local) : isNewer(active, local)));
+    }
+
+    private static boolean isLaterRevision(SharedTopic copy, SharedTopic local) {
+        return local.state() != State.DELETING
+                && copy.revision().number() > local.revision().number();
     }
 
     /**

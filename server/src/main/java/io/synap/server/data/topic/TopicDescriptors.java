@@ -2,6 +2,7 @@ package io.synap.server.data.topic;
 
 import static io.synap.protocol.command.CommandRoute.delete;
 import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.patch;
 import static io.synap.protocol.command.CommandRoute.post;
 import static io.synap.protocol.command.CommonCommandFields.CREATED_AT;
 import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
@@ -60,7 +61,7 @@ public final class TopicDescriptors {
     // Arguments.
     public static final Field TOPIC = string("topic", "The name of the topic.");
     public static final Field NUM_PARTITIONS = integer(
-                    "num_partitions", "The number of partitions; at most limits.partitions_max. It cannot be changed.")
+                    "num_partitions", "The number of partitions; at most limits.partitions_max. It can only be raised.")
             .atLeast(1);
     private static final Field REPLICATION_FACTOR =
             integer("replication_factor", "Accepted for the hivellm/synap-compatible API; it has no effect.");
@@ -151,6 +152,11 @@ public final class TopicDescriptors {
             .returns(SUCCESS, TOPIC, NUM_PARTITIONS, REPLICATION_FACTOR)
             .route(post("/api/v1/topics/{topic}").withStatus(201))
             .route(post("/topics/{topic}").compatible());
+    public static final CommandSpec TOPIC_ALTER = TOPIC_COMMANDS
+            .configure("topic.alter", "Adds partitions to a topic, or changes the settings of all its partitions.")
+            .takes(optional(NUM_PARTITIONS, RETENTION, COMPACTION))
+            .returns(SUCCESS, TOPIC, NUM_PARTITIONS)
+            .route(patch("/api/v1/topics/{topic}"));
     public static final CommandSpec TOPIC_PUBLISH = TOPIC_COMMANDS
             .write("topic.publish", "Appends an event, or several atomically, to a topic.")
             .takes(
@@ -160,6 +166,7 @@ public final class TopicDescriptors {
                             PARTITION_ID,
                             array("events", NEW_TOPIC_EVENT, "Several events, instead of the other fields.")))
             .returns(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
+            .withRetrySafety(RetrySafety.IN_SESSION)
             .route(PUBLISH_ROUTE)
             .route(post("/topics/{topic}/publish").compatible());
     public static final CommandSpec TOPIC_CONSUME = TOPIC_COMMANDS

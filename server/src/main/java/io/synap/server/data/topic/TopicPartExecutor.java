@@ -1,5 +1,6 @@
 package io.synap.server.data.topic;
 
+import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -7,6 +8,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.oplog.StreamOperation.Mode;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.protocol.oplog.TopicOperation;
 import io.synap.protocol.oplog.TopicOperation.Source;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
@@ -23,16 +25,21 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Executes the requests of the {@link SharedTopicCoordinator} in one shard group. A shared topic spans several shard
  * groups. Its parts are its metadata, its partitions (one room, or stream, each) and its consumer groups. An instance
- * creates or deletes the parts in a given set of shards. Confined to the thread of its accessor, which can block.
+ * creates, alters or deletes the parts in a given set of shards. Confined to the thread of its accessor, which can block.
  *
  * <p>It acts only on a request that equals this group's copy of the topic's state, so a delayed request changes
  * nothing.
  */
 final class TopicPartExecutor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TopicPartExecutor.class);
 
     private final ShardAccessor access;
     private final TopicService topics;
@@ -53,7 +60,12 @@ final class TopicPartExecutor {
         rpcClient.registerShardHandler(
                 TopicRpcs.FIND, (access, _, name) -> new TopicShardLookup(access).topic(name) != null);
         rpcClient.registerShardHandler(TopicRpcs.CHECK, (access, shardMask, topic) -> {
-            new TopicPartExecutor(access, limits, shardMask).check(topic);
+            TopicPartExecutor executor = new TopicPartExecutor(access, limits, shardMask);
+            if (topic.state() == SharedTopic.State.ALTERING) {
+                executor.checkAlteration(topic);
+            } else {
+                executor.checkCreation(topic);
+            }
             return NoBody.INSTANCE;
         });
         rpcClient.registerShardHandler(
@@ -88,6 +100,7 @@ final class TopicPartExecutor {
         for (SharedTopic topic : pending) {
             switch (topic.state()) {
                 case CREATING -> create(topic);
+                case ALTERING -> alter(topic);
                 case DELETING -> {
                     // The coordinator repeats a deletion after a shard group was restored from a backup. A group with
                     // the tombstone has already deleted its parts and skips it, because the room names may have been
@@ -109,24 +122,72 @@ final class TopicPartExecutor {
     }
 
     /**
-     * Validates a creation: the names must be free, and the partitions must pass admission control. The batch is not
-     * applied.
+     * Validates a creation: the names must be free, and the partitions must pass admission control.
      */
-    private void check(SharedTopic topic) {
+    private void checkCreation(SharedTopic topic) {
         if (isInShards(topic.name()) && lookup.topic(topic.name()) != null) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);
         }
-        Set<Bytes> rooms = localPartitionRooms(topic);
-        for (Bytes room : rooms) {
-            if (lookup.roomStats(room) != null) {
-                throw TopicService.roomExistsError(room);
-            }
-            batch.add(new StreamOperation.Configure(room, Mode.CREATE, topic.settings()));
-        }
         RetainedHeapLimit.check();
-        topics.ensureRoomCapacity(rooms.size());
         access.requireCanLogWrite();
-        access.batches().admit(batch);
+        topics.admitPartitions(localPartitionRooms(topic), topic.settings());
+    }
+
+    /** Validates an alteration: the added partitions as in a creation, and the settings of the others. */
+    private void checkAlteration(SharedTopic topic) {
+        Set<Bytes> existing = localPartitionRooms(topic.name(), topic.revision().previousPartitions());
+        Set<Bytes> added = localPartitionRooms(topic);
+        added.removeAll(existing);
+        access.requireCanLogWrite();
+        topics.admitPartitions(added, topic.settings());
+        access.begin(shardMask);
+        try {
+            for (Bytes room : existing) {
+                var _ = lookup.lockedSettingsChange(room, topic.revision().changes());
+            }
+        } finally {
+            access.commit();
+        }
+    }
+
+    /** Creates the added partitions, and changes the settings of the others. */
+    private void alter(SharedTopic topic) throws InterruptedException {
+        create(topic);
+        Set<Bytes> rooms = localPartitionRooms(topic.name(), topic.revision().previousPartitions());
+        applyChange(
+                topic,
+                rooms.size(),
+                () -> rooms.forEach(
+                        room -> addSettingsChange(room, topic.revision().changes())));
+    }
+
+    private void addSettingsChange(Bytes room, Settings changes) {
+        try {
+            batch.add(lookup.lockedSettingsChange(room, changes));
+        } catch (SynapException e) {
+            if (e.code().retryIsSafe()) {
+                throw e;
+            }
+            // The room was configured or sealed after the check. The alteration cannot be rolled back, and must end.
+            LOG.warn("the partition '{}' keeps its settings: {}", room, e.getMessage());
+        }
+    }
+
+    /** Extends the consumer groups. It runs once every shard group shows the partitions that their members will read. */
+    private void growConsumerGroups(SharedTopic topic) throws InterruptedException {
+        Predicate<Bytes> lacksPartitions = name -> {
+            ExclusiveGroupState group = isInShards(name) ? lookup.group(name) : null;
+            return group != null && group.partitions() < topic.partitions();
+        };
+        List<Bytes> groups = topics.consumerGroupsOf(Source.TOPIC, topic.name(), Set.of());
+        if (groups.stream().anyMatch(lacksPartitions)) {
+            applyChange(
+                    topic,
+                    groups.size(),
+                    () -> topics.lockedConsumerGroupsOf(shardMask, Source.TOPIC, topic.name(), Set.of()).stream()
+                            .filter(lacksPartitions)
+                            .forEach(group -> batch.add(new TopicOperation.GrowGroup(group, topic.partitions()))));
+        }
     }
 
     /**
@@ -138,6 +199,8 @@ final class TopicPartExecutor {
         applyChange(topic, rooms.size(), () -> {
             if (isInShards(topic.name()) && lookup.lockedTopic(topic.name()) == null) {
                 batch.add(new TopicOperation.CreateTopic(topic.name(), topic.partitions()));
+            } else if (hasOutdatedMetadata(topic)) {
+                batch.add(new TopicOperation.GrowTopic(topic.name(), topic.partitions()));
             }
             rooms.stream()
                     .filter(room -> lookup.lockedRoom(room) == null)
@@ -148,10 +211,22 @@ final class TopicPartExecutor {
     /** Recreates the missing parts of an active topic. Locks all shards only if a part is missing. */
     private void repair(SharedTopic topic) throws InterruptedException {
         ensureCurrent(topic);
-        if ((isInShards(topic.name()) && lookup.topic(topic.name()) == null)
+        if (hasOutdatedMetadata(topic)
                 || localPartitionRooms(topic).stream().anyMatch(room -> lookup.roomStats(room) == null)) {
             create(topic);
         }
+        if (topic.wasAltered()) {
+            growConsumerGroups(topic);
+        }
+    }
+
+    /** Whether the topic's metadata belongs to these shards, and is missing or lacks added partitions. */
+    private boolean hasOutdatedMetadata(SharedTopic topic) {
+        if (!isInShards(topic.name())) {
+            return false;
+        }
+        TopicState stored = lookup.topic(topic.name());
+        return stored == null || (topic.wasAltered() && stored.partitions() < topic.partitions());
     }
 
     /**
@@ -215,7 +290,11 @@ final class TopicPartExecutor {
     }
 
     private Set<Bytes> localPartitionRooms(SharedTopic topic) {
-        Set<Bytes> rooms = new LinkedHashSet<>(TopicService.partitionRooms(topic.name(), topic.partitions()));
+        return localPartitionRooms(topic.name(), topic.partitions());
+    }
+
+    private Set<Bytes> localPartitionRooms(Bytes topic, int partitions) {
+        Set<Bytes> rooms = new LinkedHashSet<>(TopicService.partitionRooms(topic, partitions));
         rooms.removeIf(room -> !isInShards(room));
         return rooms;
     }

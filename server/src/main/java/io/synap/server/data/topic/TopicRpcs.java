@@ -11,6 +11,8 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.IdempotencySessionId;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
@@ -32,6 +34,32 @@ final class TopicRpcs {
      * @param isRetry whether an earlier attempt may have deleted the topic
      */
     record DeleteTopicRequest(Bytes name, long id, boolean isRetry, Optional<RpcAttempt> attempt) {}
+
+    /**
+     * Alters a topic if it still has this creation time.
+     *
+     * @param partitions the partition count afterwards; 0 keeps it
+     */
+    record AlterTopicRequest(
+            Bytes name, long createdMillis, int partitions, Settings changes, Optional<RpcAttempt> attempt) {}
+
+    /** Looks for an earlier execution of a publish, on behalf of a group that knows this partition count. */
+    record FindPublishRequest(Bytes topic, int partitions, IdempotencySessionId session, long number) {}
+
+    /**
+     * What some shards know about a publish.
+     *
+     * @param isFinal false while they can still execute it with a lower partition count
+     * @param highestNumber the highest request number of its session in these shards
+     */
+    record FindPublishResponse(boolean isFinal, long highestNumber, Optional<Bytes> reply) {
+        static final FindPublishResponse NOTHING = new FindPublishResponse(/* isFinal= */ true, 0, Optional.empty());
+
+        FindPublishResponse merge(FindPublishResponse other) {
+            return new FindPublishResponse(
+                    isFinal && other.isFinal, Math.max(highestNumber, other.highestNumber), reply.or(other::reply));
+        }
+    }
 
     /** A group's copies of the shared topics. Earlier versions send no tombstones. */
     record TopicCopiesResponse(long version, List<SharedTopic> topics, List<Long> tombstones) {}
@@ -71,6 +99,31 @@ final class TopicRpcs {
                     NO_BODY)
             .sinceLevel(FeatureLevel.SHARED_TOPICS);
 
+    static final ShardGroupRpc<AlterTopicRequest, NoBody> ALTER = ShardGroupRpc.of(
+                    "alter topic",
+                    Idempotence.DEDUPLICATED,
+                    fields(
+                            AlterTopicRequest.class,
+                            BYTES,
+                            INT64,
+                            INT32,
+                            RpcCodec.<Settings>of(SharedTopic::writeChanges, SharedTopic::readChanges),
+                            RpcAttempt.TRAILER),
+                    NO_BODY)
+            .sinceLevel(FeatureLevel.TOPIC_CHANGES);
+
+    static final ScatterRpc<FindPublishRequest, FindPublishResponse> FIND_PUBLISH = ScatterRpc.of(
+                    "find topic publish",
+                    Idempotence.IDEMPOTENT,
+                    fields(
+                            FindPublishRequest.class,
+                            BYTES,
+                            INT32,
+                            fields(IdempotencySessionId.class, INT64, INT64),
+                            INT64),
+                    fields(FindPublishResponse.class, BOOLEAN, INT64, BYTES.withPresenceFlag()))
+            .sinceLevel(FeatureLevel.TOPIC_CHANGES);
+
     static final ShardGroupRpc<NoBody, TopicCopiesResponse> LIST_COPIES = ShardGroupRpc.of(
                     "list shared topics",
                     Idempotence.IDEMPOTENT,
@@ -91,11 +144,11 @@ final class TopicRpcs {
                     "find topic", Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN)
             .sinceLevel(FeatureLevel.SHARED_TOPICS);
 
-    /** Validates a creation before it begins. */
+    /** Validates a creation or an alteration before it begins. */
     static final ScatterRpc<SharedTopic, NoBody> CHECK =
             ScatterRpc.of("check topic", Idempotence.IDEMPOTENT, TOPIC, NO_BODY).sinceLevel(FeatureLevel.SHARED_TOPICS);
 
-    /** Creates or deletes the parts of topics, and returns the metadata of the topics that exist afterwards. */
+    /** Creates, alters or deletes the parts of topics, and returns the metadata of the topics that exist afterwards. */
     static final ScatterRpc<List<SharedTopic>, List<TopicState>> CHANGE_PARTS = ScatterRpc.of(
                     "change topic parts",
                     Idempotence.IDEMPOTENT,

@@ -21,6 +21,7 @@ import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.SharedTopic;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -31,8 +32,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, deletes and publishes to Kafka-style topics, for all transports. Each partition is a room (a stream), stored
- * in the shard of its own name. A topic that spans several shard groups is called shared, and is created and deleted by
+ * Creates, alters, deletes and publishes to Kafka-style topics, for all transports. Each partition is a room (a stream), stored
+ * in the shard of its own name. A topic that spans several shard groups is called shared, and is changed by
  * the {@link SharedTopicCoordinator} instead. Confined to its accessor's thread.
  *
  * <p>A command that throws {@link SynapException} has changed nothing. The caller first checks that the log has
@@ -145,6 +146,71 @@ public final class TopicService {
     }
 
     /**
+     * Adds partitions to a topic that is not shared and changes the settings of all partitions, atomically. Its consumer
+     * groups rebalance.
+     *
+     * @throws SynapException TOPIC_NOT_FOUND, ROOM_EXISTS, LIMIT_REACHED, INVALID_ARGUMENT, OUT_OF_MEMORY
+     */
+    public void alterTopic(TopicState topic, TopicAlteration alteration) {
+        Bytes name = topic.name();
+        List<Bytes> rooms = partitionRooms(name, alteration.partitionsAfter(topic.partitions()));
+        access.requireCanLogWrite();
+        admitPartitions(rooms.subList(topic.partitions(), rooms.size()), alteration.changes());
+        long shardMask = access.batches().lockServed();
+        try {
+            batch.clear();
+            ensureNotSharedAndDropStaleCopy(name);
+            // Another request may have altered the topic before the shards were locked.
+            addAlteration(requireTopic(name), alteration, shardMask);
+            access.batches().applyLocked(batch);
+        } finally {
+            access.commit();
+        }
+    }
+
+    private void addAlteration(TopicState topic, TopicAlteration alteration, long shardMask) {
+        List<Bytes> rooms = partitionRooms(topic.name(), alteration.partitionsAfter(topic.partitions()));
+        for (Bytes room : rooms.subList(0, topic.partitions())) {
+            batch.add(shards.lockedSettingsChange(room, alteration.changes()));
+        }
+        if (rooms.size() == topic.partitions()) {
+            return;
+        }
+        Settings settings = alteration.initialSettings(allPartitionStats(topic));
+        for (Bytes room : rooms.subList(topic.partitions(), rooms.size())) {
+            if (shards.lockedRoom(room) != null) {
+                throw roomExistsError(room);
+            }
+            batch.add(new StreamOperation.Configure(room, Mode.CREATE, settings));
+        }
+        batch.add(new TopicOperation.GrowTopic(topic.name(), rooms.size()));
+        lockedConsumerGroupsOf(shardMask, Source.TOPIC, topic.name(), Set.of())
+                .forEach(group -> batch.add(new TopicOperation.GrowGroup(group, rooms.size())));
+    }
+
+    /** Checks that the names of these partitions are free, and that they pass admission control. */
+    void admitPartitions(Collection<Bytes> rooms, Settings settings) {
+        if (rooms.isEmpty()) {
+            return;
+        }
+        batch.clear();
+        for (Bytes room : rooms) {
+            if (shards.roomStats(room) != null) {
+                throw roomExistsError(room);
+            }
+            batch.add(new StreamOperation.Configure(room, Mode.CREATE, settings));
+        }
+        RetainedHeapLimit.check();
+        ensureRoomCapacity(rooms.size());
+        access.batches().admit(batch);
+    }
+
+    /** Returns the partition count that clients see, without a lock; 0 if this shard group does not know the topic. */
+    public int partitionCount(Bytes topic) {
+        return shards.partitionCount(topic);
+    }
+
+    /**
      * Validates the arguments of a topic creation.
      *
      * @throws SynapException INVALID_ARGUMENT if no topic can have this name or this number of partitions
@@ -157,7 +223,7 @@ public final class TopicService {
         }
     }
 
-    void ensureRoomCapacity(int added) {
+    private void ensureRoomCapacity(int added) {
         if (shards.count(shard -> shard.streams().roomCount()) + added > limits.roomsMax()) {
             throw LimitHitCounter.ROOMS.recordRefusal(new SynapException(
                     ErrorCode.LIMIT_REACHED,
@@ -165,7 +231,7 @@ public final class TopicService {
         }
     }
 
-    static SynapException roomExistsError(Bytes room) {
+    private static SynapException roomExistsError(Bytes room) {
         return new SynapException(ErrorCode.ROOM_EXISTS, "the room '" + room + "' exists");
     }
 
@@ -454,12 +520,28 @@ public final class TopicService {
      *     EVENT_IDS_EXHAUSTED, CROSS_SLOT, OUT_OF_MEMORY
      */
     public long[] publish() {
-        access.requireCanLogWrite();
+        admitPublish();
+        return applyPublish();
+    }
+
+    /** The shards of the batch's partitions; bit i is shard i. */
+    long publishShards() {
         long shardMask = 0;
         for (Bytes room : batchRooms) {
             shardMask |= shards.shardBit(room);
         }
-        if (!access.groups().servesAll() && !access.groups().isInOneGroup(shardMask)) {
+        return shardMask;
+    }
+
+    boolean spansGroups(long shardMask) {
+        return !access.groups().servesAll() && !access.groups().isInOneGroup(shardMask);
+    }
+
+    /** The first half of {@link #publish}. It can evict keys, so no shard may be locked. */
+    void admitPublish() {
+        access.requireCanLogWrite();
+        long shardMask = publishShards();
+        if (spansGroups(shardMask)) {
             throw new SynapException(
                     ErrorCode.CROSS_SLOT,
                     "a batch is atomic, and these events belong to partitions in different shard groups; send one"
@@ -467,8 +549,12 @@ public final class TopicService {
         }
         access.requireShardsServed(shardMask);
         access.batches().admit(batch);
+    }
+
+    /** The second half of {@link #publish}. */
+    long[] applyPublish() {
         long[] offsets = new long[batchRooms.size()];
-        access.begin(shardMask);
+        access.begin(publishShards());
         try {
             for (int i = 0; i < offsets.length; i++) {
                 StreamRoom room = shards.lockedRoom(batchRooms.get(i));

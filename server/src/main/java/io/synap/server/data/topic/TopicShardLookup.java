@@ -10,6 +10,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.OperationWriter;
+import io.synap.protocol.oplog.StreamOperation;
+import io.synap.protocol.oplog.StreamOperation.Mode;
+import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.protocol.oplog.TopicOperation;
 import io.synap.protocol.oplog.TopicOperationCodec;
 import io.synap.server.core.dispatch.OperationOutcomes;
@@ -18,6 +21,7 @@ import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.stream.RoomCompactionRules;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -68,6 +72,16 @@ final class TopicShardLookup {
     SharedTopic authoritativeCopy(Bytes topic) {
         SharedTopic shared = shared(access.groups(), topic);
         return shared == null || shared.state() == SharedTopic.State.SHARING ? null : shared;
+    }
+
+    /** See {@link TopicService#partitionCount}. */
+    int partitionCount(Bytes topic) {
+        SharedTopic shared = authoritativeCopy(topic);
+        if (shared == null) {
+            return access.shard(HashSlots.shardOf(topic.toArray())).topics().partitionCount(topic);
+        }
+        TopicState visible = shared.visible();
+        return visible == null ? 0 : visible.partitions();
     }
 
     /** Returns the statistics of these rooms, local or remote. An element is null if the room does not exist. */
@@ -225,6 +239,19 @@ final class TopicShardLookup {
         if (rejection != null) {
             throw new SynapException(rejection);
         }
+    }
+
+    /**
+     * Returns the operation that changes the settings of a partition whose shard is locked.
+     *
+     * @throws SynapException if the partition cannot have these settings
+     */
+    StreamOperation.Configure lockedSettingsChange(Bytes partition, Settings changes) {
+        StreamRoom room = lockedRoom(partition);
+        Settings settings = access.history()
+                .validateAndNormalizeSettings(changes, room == null ? StreamRoom.Config.UNBOUNDED : room.config());
+        return new StreamOperation.Configure(
+                partition, Mode.UPDATE, settings, RoomCompactionRules.mustCompactExisting(access, room, settings));
     }
 
     /** Returns a shard mask that has only the bit of this name's shard. */

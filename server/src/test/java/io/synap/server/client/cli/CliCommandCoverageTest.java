@@ -370,6 +370,7 @@ class CliCommandCoverageTest {
         transaction.run              script transaction
         transaction.unwatch          command
         transaction.watch            command
+        topic.alter                  topic alter
         topic.consume                topic read
         topic.create                 topic create
         topic.delete                 topic delete

@@ -67,6 +67,24 @@ class TopicRecoveryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    void addedPartitionsSurviveTheRestoreOfOneShardGroup(int restored) throws IOException {
+        cluster.spread("kept");
+        groups.move("readers", restored);
+        cluster.ok(1, "POST", "/topics/kept", "{'num_partitions':3}");
+        cluster.ok(1, "POST", "/consumer-groups/readers", "{'topic':'kept'}");
+        backUp(restored);
+        startAgain(restored);
+        cluster.ok(1, "PATCH", "/topics/kept", "{'num_partitions':5}");
+
+        restore(restored);
+
+        Eventually.until(
+                () -> cluster.request(1, "GET", "/consumer-groups/readers", "").contains("\"partition_count\":5"));
+        Eventually.until(() -> cluster.counts(restored, "kept").equals(List.of(0, 0, 0, 0, 0)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
     void restoringOneShardGroupFromBackupDoesNotResurrectADeletedTopic(int restored) throws IOException {
         cluster.createSpread("kept");
         cluster.publish(1, "kept", 0, "x");

@@ -107,6 +107,80 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
+    void retriedPublishIsExecutedOnceAfterItsKeyHasMovedToAnotherShardGroup() {
+        cluster.spread("wider");
+        groups.move("wider", 1);
+        cluster.ok(1, "POST", "/topics/wider", "{'num_partitions':2,'retention':{'count':50}}");
+        String single = "'event':'e','key':'account-7'";
+        String batch = "'events':[{" + single + "},{'event':'e','partition_id':0}]";
+        List<JsonNode> replies = List.of(publishNumbered(1, 1, single), publishNumbered(2, 2, batch));
+
+        cluster.ok(2, "PATCH", "/topics/wider", "{'num_partitions':4}");
+
+        for (int group = 1; group <= 2; group++) {
+            assertThat(publishNumbered(group, 3, single).path("partition_id").asInt())
+                    .isEqualTo(3);
+            assertThat(List.of(publishNumbered(group, 1, single), publishNumbered(group, 2, batch)))
+                    .isEqualTo(replies);
+        }
+        assertThat(cluster.counts(1, "wider")).containsExactly(1, 2, 0, 1);
+
+        publishNumbered(1, 4, single);
+        cluster.ok(1, "PATCH", "/topics/wider", "{'compaction':'key','retention':{'age_ms':600000,'memory_bytes':0}}");
+        assertThat(cluster.counts(2, "wider")).containsExactly(1, 1, 0, 1);
+        assertThat(cluster.get(1, "/streams/wider%2F3").get("retention").toString())
+                .contains(":50,", ":600000");
+        assertThat(cluster.request(2, "PATCH", "/topics/wider", "{'retention':{'memory_bytes':9}}"))
+                .contains("INVALID_ARGUMENT");
+        cluster.ok(2, "DELETE", "/topics/wider", "");
+        assertThat(cluster.get(2, "/streams").toString()).doesNotContain("wider");
+    }
+
+    private static JsonNode publishNumbered(int group, int number, String fields) {
+        String request = "{'session':'%032x','number':%d,'command':'topic.publish','payload':{'topic':'wider',%s}}";
+        JsonNode reply = cluster.ok(group, "POST", "/command", request.formatted(7, number, fields));
+        assertThat(reply.toString()).contains("partition_id");
+        return reply.get("payload");
+    }
+
+    @Test
+    void workersAndSubscribersMissNoEventWhilePartitionsAreAdded() {
+        cluster.spread("busy");
+        groups.move("busy-readers", 2);
+        cluster.ok(1, "POST", "/topics/busy", "{'num_partitions':1}");
+        cluster.ok(1, "POST", "/consumer-groups/busy-readers", "{'topic':'busy','session_timeout_ms':3000}");
+        Set<String> handled = ConcurrentHashMap.newKeySet();
+        try (SynapClient client = cluster.client(1);
+                SynapClient other = cluster.client(2);
+                Worker _ = client.rooms().orderedWorker("busy-readers").handle(event -> handled.add(event.value()));
+                LiveItems<WireEvent> events = Live.items(
+                        other.events("topic.subscribe", Arguments.none().text("topic", "busy")))) {
+            assertThat(events.next().get("partitions").elements()).hasSize(1);
+            List<CompletionStage<?>> published = new ArrayList<>();
+            for (int partitions = 2; partitions <= 6; partitions++) {
+                CompletableFuture<Void> growth =
+                        other.topics().growTo("busy", partitions).toCompletableFuture();
+                for (int i = 0; i < 20 || !growth.isDone(); i++) {
+                    String number = Integer.toString(published.size());
+                    published.add(
+                            client.topics().publish("busy", NewEvent.of(number).key(number)));
+                    join(published.get(Math.max(0, published.size() - 10)));
+                }
+                growth.join();
+            }
+            published.forEach(TopicsAcrossGroupsTest::join);
+
+            assertThat(cluster.counts(2, "busy").stream()
+                            .mapToInt(count -> count)
+                            .sum())
+                    .isEqualTo(published.size());
+            assertThat(published.stream().map(_ -> events.next().get("data").text()))
+                    .doesNotHaveDuplicates();
+            Eventually.until(() -> handled.size() == published.size());
+        }
+    }
+
+    @Test
     void partitionInAnotherShardGroupSpillsToDiskAtTheTopicsMemoryLimit() {
         cluster.spread("long");
         cluster.ok(2, "POST", "/topics/long", "{'num_partitions':4,'retention':{'memory_bytes':1000}}");

@@ -161,6 +161,7 @@ public final class CommandSamples {
         group.leave {'group_id':'g','member_id':'m'}
         group.reset {'group_id':'g','to':'earliest'}
         group.delete {'group_id':'g'}
+        topic.alter {'topic':'t','num_partitions':8,'retention':{'count':100}}
         topic.delete {'topic':'t'}
         stream.delete {'room':'s'}
         pubsub.publish {'topic':'news.x','payload':{'a':1}}

@@ -255,4 +255,27 @@ final class TopicRestTest {
             assertThat(transcript.ask("DELETE /api/v1/topics/many" + i, "")).startsWith("204");
         }
     }
+
+    @Test
+    void alterationChangesAllPartitionsOrNone() {
+        talk("""
+            PATCH  /api/v1/topics/grown {'num_partitions':2}                          -> 404 TOPIC_NOT_FOUND
+            POST   /api/v1/topics/grown {'num_partitions':2,'retention':{'count':10}} -> 201 {'success':true,'topic':'grown','num_partitions':2,'replication_factor':1}
+            PATCH  /api/v1/topics/grown {'num_partitions':1}                          -> 400 INVALID_ARGUMENT
+            PATCH  /api/v1/topics/grown {'num_partitions':2000000000}                 -> 400 INVALID_ARGUMENT
+            PATCH  /api/v1/topics/grown {'retention':{'age_ms':60000}}                -> 200 {'success':true,'topic':'grown','num_partitions':2}
+            PATCH  /api/v1/topics/grown {'num_partitions':3,'compaction':'key'}       -> 200 {'success':true,'topic':'grown','num_partitions':3}
+            PATCH  /api/v1/topics/grown {'num_partitions':3}                          -> 200 {'success':true,'topic':'grown','num_partitions':3}
+            """);
+        transcript.command("stream.create", "{'room':'grown/4'}");
+        talk("PATCH /api/v1/topics/grown {'num_partitions':5,'retention':{'count':1}} -> 409 ROOM_EXISTS");
+
+        assertThat(transcript.command("stream.info", "{'room':'grown/3'}")).isEqualTo("ROOM_NOT_FOUND");
+        for (int partition = 0; partition < 3; partition++) {
+            assertThat(transcript.command("stream.info", "{'room':'grown/" + partition + "'}"))
+                    .contains("'retention':{'count':10,'bytes':null,'age_ms':60000},'compaction':'key'");
+        }
+        talk("DELETE /api/v1/topics/grown -> 204");
+        assertThat(transcript.command("stream.info", "{'room':'grown/2'}")).isEqualTo("ROOM_NOT_FOUND");
+    }
 }

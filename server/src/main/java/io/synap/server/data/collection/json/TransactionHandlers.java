@@ -505,8 +505,9 @@ final class TransactionHandlers {
                 && !spec.resourceArguments().isEmpty();
         boolean isPassThrough = RespBridgeHandlers.PASS_THROUGH_COMMANDS.contains(spec);
         // Allow only key commands, pass-through Redis commands, and commands that support idempotency sessions.
-        // Transactions cannot nest.
+        // Transactions cannot nest, and the shards of a topic do not follow from its name.
         if (!(hasKeyArguments || isPassThrough || spec.retrySafety() == RetrySafety.IN_SESSION)
+                || spec.name().startsWith("topic.")
                 || spec.name().startsWith("transaction.")) {
             throw notAllowedInTransactionError(spec.name());
         }

@@ -12,6 +12,7 @@ import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
+import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.JsonObjectReader;
@@ -19,18 +20,24 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamPageStart;
 import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Opens subscriptions to all partitions of a topic or to some of them. Confined to one event loop. {@code topic.subscribe {topic, partitions?: [number, …], from?, cursors?: {"partition": cursor, …}}}.
  */
 public final class TopicSubscriptionSource implements SubscriptionSource {
+    /** How often a subscription to all partitions looks for added ones. */
+    private static final long DISCOVERY_MILLIS = 1000;
+
     private final RoomSubscriptionSource rooms;
     private final TopicService topics;
     private final NativeByteString name = new NativeByteString();
@@ -70,6 +77,14 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
                                 ? poller().open(room, partitionStart, subscription)
                                 : rooms.openPart(room, partitionStart, subscription));
             }
+            if (!arguments.has("partitions")) {
+                subscription.discovery = sink.loop()
+                        .scheduleWithFixedDelay(
+                                () -> openAddedPartitions(topic.name(), subscription),
+                                DISCOVERY_MILLIS,
+                                DISCOVERY_MILLIS,
+                                TimeUnit.MILLISECONDS);
+            }
             succeeded = true;
             return subscription;
         } catch (ShardNotServedException e) {
@@ -101,6 +116,26 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         long remoteShards = shards & ~groups.servedShards();
         // False if all shards are local, or all are in the same remote group.
         return remoteShards != 0 && !(remoteShards == shards && groups.isInOneGroup(shards));
+    }
+
+    /** Extends a subscription with the partitions that were added. They start at their first event, so none is missed. */
+    private void openAddedPartitions(Bytes topic, MultiPartitionSubscription subscription) {
+        SubscriptionStartPosition first = new SubscriptionStartPosition(null, StreamPageStart.FIRST);
+        try {
+            while (subscription.started
+                    && !subscription.ended
+                    && subscription.parts.size() < topics.partitionCount(topic)) {
+                Bytes room = TopicService.partitionRoom(topic, subscription.parts.size());
+                subscription.addAndResume(
+                        topics.access().groups().servesAll()
+                                ? rooms.openPart(room, first, subscription)
+                                : poller().open(room, first, subscription));
+            }
+        } catch (ShardBusyException | ShardNotServedException _) {
+            // The next run tries again.
+        } catch (SynapException e) {
+            subscription.end(e);
+        }
     }
 
     private RemotePartitionPoller poller() {
@@ -141,7 +176,9 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         private final SubscriptionSink sink;
         private final List<Part> parts = new ArrayList<>();
         private int nextResumeIndex;
+        private boolean started;
         private boolean ended;
+        private @Nullable ScheduledFuture<?> discovery;
 
         MultiPartitionSubscription(String topic, SubscriptionSink sink) {
             this.topic = topic;
@@ -150,6 +187,19 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
 
         private void add(int number, SubscriptionHandle subscription) {
             parts.add(new Part(number, subscription));
+        }
+
+        private void addAndResume(SubscriptionHandle part) {
+            add(parts.size(), part);
+            CompletionStage<?> ready = part.ready();
+            if (ready != null) {
+                var _ = ready.whenComplete((_, failure) -> {
+                    if (failure instanceof SynapException reason) {
+                        end(reason);
+                    }
+                });
+            }
+            part.resume();
         }
 
         @Override
@@ -177,6 +227,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
 
         @Override
         public void resume() {
+            started = true;
             // Round-robin: starts at a different partition each time, so that a slow client receives events from all
             // partitions.
             int from = nextResumeIndex++;
@@ -188,6 +239,9 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         @Override
         public void close() {
             ended = true;
+            if (discovery != null) {
+                discovery.cancel(/* mayInterruptIfRunning= */ false);
+            }
             parts.forEach(part -> part.subscription().close());
         }
 

@@ -12,6 +12,7 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.event.RoomSettingsJson;
 import io.synap.server.data.topic.PartitionStats;
 import io.synap.server.data.topic.SharedTopicClient;
+import io.synap.server.data.topic.TopicAlteration;
 import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
 import java.util.List;
@@ -40,6 +41,7 @@ final class TopicAdminHandlers {
 
     void register(CommandRegistry registry) {
         registry.add(TopicDescriptors.TOPIC_CREATE, this::create)
+                .add(TopicDescriptors.TOPIC_ALTER, this::alter)
                 .add(TopicDescriptors.TOPIC_DELETE, this::delete)
                 .add(TopicDescriptors.TOPIC_LIST, this::listNames)
                 .add(TopicDescriptors.TOPIC_STATS, this::stats)
@@ -79,6 +81,27 @@ final class TopicAdminHandlers {
         out.name("num_partitions").number(partitions);
         // The hivellm/synap-compatible API expects this field; replication is a property of the server, not of a topic.
         out.name("replication_factor").number(1).endObject();
+    }
+
+    private void alter(CommandCall call) {
+        Bytes name = argumentReader.topic(call);
+        JsonObjectReader fields = call.payload();
+        int partitions = TopicArgumentReader.count(fields, TopicDescriptors.NUM_PARTITIONS.name(), 0);
+        TopicAlteration alteration = new TopicAlteration(partitions, RoomSettingsJson.read(fields));
+        TopicState topic = topicService.requireTopic(name);
+        if (partitions > topic.partitions()) {
+            topicService.validateNameAndPartitionCount(name, partitions);
+        }
+        if (!sharedTopicClient.alter(topic, alteration)) {
+            argumentReader.ensureLogCapacity(
+                    topicService.deletionOperationCount(name) + Math.max(0, partitions - topic.partitions()));
+            topicService.alterTopic(topic, alteration);
+        }
+        ResultEncoder out = call.out().beginObject().name("success").flag(true);
+        out.name("topic").text(TopicArgumentReader.displayName(name));
+        out.name("num_partitions")
+                .number(Math.max(partitions, topic.partitions()))
+                .endObject();
     }
 
     private void delete(CommandCall call) {

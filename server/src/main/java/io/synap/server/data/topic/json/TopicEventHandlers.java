@@ -8,15 +8,17 @@ import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.WalFullException;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.PartitionEventCodec;
+import io.synap.server.data.topic.TopicPublishDeduplicator;
 import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,7 +27,7 @@ import java.util.TreeMap;
  * Publishes events to topics and reads them. The events of one request are appended atomically. Confined to one event loop.
  *
  * <p>The key of an event determines its partition, see {@link TopicPartitioner}. Events without a key go to one partition per
- * request, round robin.
+ * request: round robin, or by a hash of the request number in an idempotency session.
  */
 final class TopicEventHandlers {
     /** The partition number of an event that has neither a key nor an explicit partition. */
@@ -34,6 +36,7 @@ final class TopicEventHandlers {
     private final TopicArgumentReader argumentReader;
     private final TopicService topicService;
     private final PartitionEventCodec codec;
+    private final TopicPublishDeduplicator deduplicator;
     private final NativeByteString key = new NativeByteString();
 
     /** The round-robin counter while this shard group serves all shards. */
@@ -49,7 +52,12 @@ final class TopicEventHandlers {
     private int groupRoundRobin;
 
     /** @param roundRobin where round robin starts; a random number, so that event loops use different partitions */
-    TopicEventHandlers(TopicArgumentReader argumentReader, PartitionEventCodec codec, int roundRobin) {
+    TopicEventHandlers(
+            TopicArgumentReader argumentReader,
+            PartitionEventCodec codec,
+            TopicPublishDeduplicator deduplicator,
+            int roundRobin) {
+        this.deduplicator = deduplicator;
         this.argumentReader = argumentReader;
         this.topicService = argumentReader.topicService();
         this.codec = codec;
@@ -82,17 +90,28 @@ final class TopicEventHandlers {
             var _ = topicService.addAppend(
                     room, codec.encode(room.toArray(), partitionEvents, compatibleApi, traceparent));
         });
-        if (!topicService.access().hasLogSpace(topicService.batchLogBytesMax())) {
-            throw new WalFullException();
-        }
-        long[] firstOffsets = topicService.publish();
+        TopicPublishDeduplicator.Receipt receipt = deduplicator.publish(topic);
         roundRobin++;
-        Map<Integer, Long> nextOffsets = new TreeMap<>();
-        int index = 0;
-        for (int partition : byPartition.keySet()) {
-            nextOffsets.put(partition, firstOffsets[index++]);
+        if (receipt.partitionCount() != topic.partitions()) {
+            // An earlier attempt was executed before partitions were added.
+            partitions = assignPartitions(
+                    call, new TopicState(topic.name(), receipt.partitionCount(), topic.createdMillis()), eventFields);
         }
-        writePublishResponse(call.out(), topic, partitions, nextOffsets, isSingle);
+        writePublishResponse(
+                call.out(), topic, partitions, offsetsByPartition(partitions, receipt.firstOffsets()), isSingle);
+    }
+
+    private static Map<Integer, Long> offsetsByPartition(int[] partitions, List<Long> firstOffsets) {
+        Map<Integer, Long> offsets = new TreeMap<>();
+        for (int partition : partitions) {
+            offsets.put(partition, 0L);
+        }
+        if (offsets.size() != firstOffsets.size()) {
+            throw JsonObjectReader.invalid("this number of the session was used for other events before");
+        }
+        Iterator<Long> inPartitionOrder = firstOffsets.iterator();
+        offsets.replaceAll((_, _) -> inPartitionOrder.next());
+        return offsets;
     }
 
     private List<JsonObjectReader> readBatch(JsonObjectReader fields) {
@@ -142,6 +161,14 @@ final class TopicEventHandlers {
      * @param fixedPartition the partition of another event of the request, or {@link #KEYLESS}
      */
     private int chooseKeylessPartition(CommandCall call, TopicState topic, int fixedPartition) {
+        IdempotencySequencer session = deduplicator.session();
+        if (session != null) {
+            // Every attempt must choose the same partition, on any node and in any release.
+            return fixedPartition != KEYLESS
+                    ? fixedPartition
+                    : TopicPartitioner.partitionOfRequest(
+                            session.sessionId().low(), session.requestNumber(), topic.partitions());
+        }
         ShardGroupTopology groups = topicService.access().groups();
         if (groups.servesAll()) {
             return Math.floorMod(roundRobin, topic.partitions());

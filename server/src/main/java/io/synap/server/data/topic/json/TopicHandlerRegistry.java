@@ -27,7 +27,10 @@ public final class TopicHandlerRegistry {
             CommandRegistry registry) {
         TopicArgumentReader argumentReader = new TopicArgumentReader(topicService, limits.listMax());
         TopicAdminHandlers topics = new TopicAdminHandlers(
-                argumentReader, new TopicEventHandlers(argumentReader, events, random.nextInt()), sharedTopicClient);
+                argumentReader,
+                new TopicEventHandlers(
+                        argumentReader, events, sharedTopicClient.newDeduplicator(topicService), random.nextInt()),
+                sharedTopicClient);
         ExclusiveGroupHandlers groups = new ExclusiveGroupHandlers(argumentReader, sharedTopicClient, random);
         roomGroups = new RoomExclusiveGroupHandlers(argumentReader);
         topics.register(registry);

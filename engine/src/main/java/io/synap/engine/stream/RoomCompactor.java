@@ -1,0 +1,62 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import java.util.Objects;
+
+/**
+ * Compacts the events that a room had before compaction was enabled. Confined to its shard's lock.
+ *
+ * <p>It walks from the newest of them to the oldest, so an event is obsolete if its key is already in the index. The
+ * steps run as timers of the shard. They are therefore logged and bounded, and they continue after a restart.
+ */
+final class RoomCompactor {
+    /** The steps within the operation that enables compaction. They are few, because a topic has many partitions. */
+    private static final int INITIAL_STEPS = 32;
+
+    private final ShardStreamStore store;
+    private final CopyOnWriteUnitRegistry units;
+
+    RoomCompactor(ShardStreamStore store, CopyOnWriteUnitRegistry units) {
+        this.store = store;
+        this.units = units;
+    }
+
+    /** Starts the compaction. The caller has announced the room's change, and reschedules its deadline. */
+    void start(StreamRoom room) {
+        room.isCompactionPending = true;
+        var _ = advance(room, INITIAL_STEPS);
+    }
+
+    /** Takes at most this many steps, each for one event, and returns their number. */
+    long advance(StreamRoom room, long stepsMax) {
+        units.beforeChange(room);
+        long steps = 0;
+        for (; steps < stepsMax && room.isCompactionPending; steps++) {
+            step(room);
+        }
+        return steps;
+    }
+
+    private void step(StreamRoom room) {
+        long offset = room.floor(room.compactedFrom - 1);
+        long event = offset < 0 ? 0 : room.event(offset);
+        // The keys of sealed events are on disk, and no operation reads a file.
+        if (event == 0 || StoredStreamEvent.isSealed(event)) {
+            room.isCompactionPending = false;
+            return;
+        }
+
+        room.compactedFrom = offset;
+        if (!StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.KEYED)) {
+            return;
+        }
+        CompactionKeyIndex keys = Objects.requireNonNull(room.compactionIndex);
+        if (keys.findOther(room, event) >= 0) {
+            store.deleteEvent(room, offset);
+        } else {
+            keys.add(event);
+            room.chunk(room.chunkIndex(offset)).keyItems++;
+            store.addUsedBytes(StreamEventChunk.INDEX_ITEM_BYTES);
+        }
+    }
+}

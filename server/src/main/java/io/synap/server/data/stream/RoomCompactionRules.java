@@ -1,0 +1,32 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.oplog.StreamOperation.Settings;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.ShardAccessor;
+import org.jspecify.annotations.Nullable;
+
+/** The rules for enabling compaction in an existing room or partition, whose shard the caller has locked. Stateless. */
+public final class RoomCompactionRules {
+    private RoomCompactionRules() {}
+
+    /**
+     * Validates a change of settings, and returns whether it must compact the room's existing events. That is requested
+     * only if there are any, so that other changes do not raise the feature level.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the room has sealed events
+     */
+    public static boolean mustCompactExisting(ShardAccessor access, @Nullable StreamRoom room, Settings changes) {
+        if (room == null || !Boolean.TRUE.equals(changes.compacted())) {
+            return false;
+        }
+        if (!room.config().compacted() && room.sealedLength() > 0) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "a room with sealed events cannot be compacted; trim them, or copy them to a compacted room");
+        }
+        return room.hasUncompactedEvents() && access.mayUseFeatureLevel(FeatureLevel.TOPIC_CHANGES);
+    }
+}
