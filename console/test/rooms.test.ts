@@ -170,6 +170,14 @@ test('a topic gets an exclusive group, whose offsets are reset', async ({ page }
   await expect.poll(() => run('group.stats', { group: 'ledger' })).toMatchObject({ lag: 0, partition_count: 3 });
 });
 
+test('a topic gets more partitions and another retention', async ({ page }) => {
+  await page.goto('/#/rooms');
+  await act(page, 'Create a topic', 'Create', { Name: 'growing', Partitions: '2' });
+  await act(page, 'Settings', 'Save', { Partitions: '3', 'Retention (events)': '50' });
+  await shows(table(page, 'Partitions'), 'growing/2');
+  expect(await run('stream.info', { room: 'growing/1' })).toMatchObject({ retention: { count: 50 } });
+});
+
 test('a room gets history, and shows memory and disk apart', async ({ page }) => {
   const room = 'archive';
   await run('stream.create', { room });

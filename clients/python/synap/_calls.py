@@ -91,6 +91,7 @@ class Call:
             payload = {name: value for name, value in payload.items() if name != "wait_ms"}
         self._text = to_json({"command": name, **(envelope or {}), "payload": payload})
         self._has_arguments = bool(payload)
+        self.is_numbered = name in NUMBERED
         self._retry_id = secrets.token_hex(16).encode() if name in IDEMPOTENT else b""
 
     @property
@@ -119,7 +120,7 @@ class Call:
 
     @property
     def can_be_repeated(self) -> bool:
-        return self.name in NUMBERED or self.name in READS or self.name in IDEMPOTENT
+        return self.is_numbered or self.name in READS or self.name in IDEMPOTENT
 
     @property
     def may_have_popped(self) -> bool:
@@ -204,7 +205,7 @@ class Calls:
             if wait_millis and not can_wait:
                 self._hold(queue.pop(call.id))
                 continue
-            if not call.number and call.name in NUMBERED and not self._number(call, alone=wait_millis > 0):
+            if not call.number and call.is_numbered and not self._number(call, alone=wait_millis > 0):
                 return None
             del queue[call.id]
             call.in_flight = True
@@ -255,7 +256,16 @@ class Calls:
         self._waits.discard(call)
         error = server_error(answer["code"], answer["error"])
         call.in_doubt = error.code == "LEADER_LOST" or (call.in_doubt and error.code != "CANCELLED")
-        if self._tries_again(call, error) and (not call.done or call.may_have_popped):
+        is_number_refused = error.code == "NOT_SUPPORTED" and call.name == "topic.publish"
+        if is_number_refused and call.in_doubt:
+            self.fail(call, IndeterminateError("CONNECTION_LOST", error.message))
+        elif is_number_refused and call.session and not call.done:
+            # A server below feature level 8 accepts this command only without a number.
+            call.session.answered(call.number)
+            call.session, call.number, call.is_numbered = None, 0, False
+            self._unsent[call.id] = call
+            self._changed()
+        elif self._tries_again(call, error) and (not call.done or call.may_have_popped):
             call.due = time.monotonic() + pause(call.refusals, self._backoff)
             call.refusals += 1
             call.last_refusal = error

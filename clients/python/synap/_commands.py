@@ -29,6 +29,7 @@ NUMBERED = _names(
     hyperloglog="pfadd pfmerge",
     redis="call",
     script="eval evalsha",
+    topic="publish",
     transaction="run",
 )
 """The commands that the server executes once for each number of a session."""

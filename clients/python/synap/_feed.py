@@ -76,7 +76,7 @@ class Feed(ABC, Generic[T]):
         self._outage: SynapError | None = None
         """Why it is being retried."""
         self._opening: Call | None = None
-        self._partitions: dict[str, str] = {}
+        self._has_partitions = False
         self.cursor: str | None = self._arguments.get("cursor")
         """The position after the last event that was taken. A later subscription can continue there."""
         self._request = Call(command, self._arguments)
@@ -114,7 +114,7 @@ class Feed(ABC, Generic[T]):
         """Returns the next item, if there is one. After the last one it raises the error that has ended the feed."""
         while self._events:
             event = self._events.popleft()
-            if not self._partitions:
+            if not self._has_partitions:
                 self.cursor = event.get("cursor") or self.cursor
             self._add_credit()
             if (item := self._read(event)) is not None:
@@ -153,8 +153,7 @@ class Feed(ABC, Generic[T]):
 
     def _note_position(self, answer: Fields) -> None:
         places: list[Fields] = answer.get("partitions", [answer])
-        if "partitions" in answer:
-            self._partitions = {place["room"]: str(place["partition_id"]) for place in places}
+        self._has_partitions = "partitions" in answer
         after_cursor = self._after_cursor
         for place in places:
             self._advance(place)
@@ -177,8 +176,10 @@ class Feed(ABC, Generic[T]):
     def _advance(self, event: Fields) -> None:
         if cursor := event.get("cursor"):
             self._repeats = self._after_cursor = 0
-            if self._partitions:
-                partition = self._partitions[event["room"]]
+            if self._has_partitions:
+                # A partition without a cursor was added after the subscription began, so all its events are due.
+                self._arguments["from"] = "first"
+                partition = event["room"].rpartition("/")[2]
                 self._arguments["cursors"] = {**self._arguments.get("cursors", {}), partition: cursor}
             else:
                 self._arguments["cursor"] = cursor

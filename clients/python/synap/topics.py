@@ -17,6 +17,17 @@ class Topics:
         named = {"topic": topic, "num_partitions": partitions, **settings}
         return self._call.unless("TOPIC_EXISTS", "topic.create", **named) is not None
 
+    def grow_to(self, topic: str, partitions: int) -> None:
+        """Adds partitions until the topic has this many; its groups rebalance.
+
+        A key can then belong to another partition, so its later events can be consumed before its earlier ones.
+        """
+        self._call("topic.alter", topic=topic, num_partitions=partitions)
+
+    def configure(self, topic: str, **settings: object) -> None:
+        """Changes the `retention` or the `compaction` of all partitions, also for their existing events."""
+        self._call("topic.alter", topic=topic, **settings)
+
     def delete(self, topic: str) -> None:
         self._call("topic.delete", topic=topic)
 

@@ -190,6 +190,15 @@ class Adapter:
                 await self._call(lambda: client.queues.publish(request["queue"], value))
             case "append":
                 await self._call(lambda: client.rooms.publish(request["room"], value))
+            case "produce":
+                await self._call(lambda: client.topics.publish(request["name"], value, key=request.get("key")))
+            case "grow":
+                await self._call(lambda: client.topics.grow_to(request["name"], request["count"]))
+            case "compact":
+                retention = {"count": request["count"]}
+                await self._call(
+                    lambda: client.topics.configure(request["name"], retention=retention, compaction="key")
+                )
             case "follow":
                 await self._subscribe(request["id"], lambda: client.rooms.follow(request["room"], "first"))
             case "watch":

@@ -23,6 +23,8 @@ interface Call extends Envelope {
   /** When the wait of its first attempt ends, by `performance.now()`. */
   waitEndsAt?: number;
   sequence?: Sequence;
+  /** Whether it is sent with a number of a session. */
+  numbered: boolean;
   /** All attempts of an idempotent write share it, so that the server refuses one that arrives after a later one. */
   retryId?: string;
   attempts: number;
@@ -170,6 +172,7 @@ export class Calls implements LinkUser {
         command,
         args,
         waitMs: waitOf(args),
+        numbered: NUMBERED.test(command),
         attempts: 0,
         sent: false,
         doubt: false,
@@ -238,7 +241,7 @@ export class Calls implements LinkUser {
     if (call.waitMs) this.#waiting++;
     call.sent = true;
     call.firstSentAt ??= Date.now();
-    if (NUMBERED.test(call.command)) call.sequence ??= (call.waitMs ? this.#waitSessions : this.#sessions).next();
+    if (call.numbered) call.sequence ??= (call.waitMs ? this.#waitSessions : this.#sessions).next();
     else if (IDEMPOTENT.test(call.command)) call.retryId ??= randomId();
     call.attempts++;
     call.cancel = this.#link.send(nextFields(call) + attemptFields(call), (answer) => {
@@ -279,6 +282,14 @@ export class Calls implements LinkUser {
       if (error.code === 'CANCELLED') call.doubt = false;
       call.sent = error.outcomeUnknown || error.code === 'CONNECTION_LOST';
       return this.#fail(call, call.ending);
+    }
+    if (error.code === 'NOT_SUPPORTED' && call.command === 'topic.publish' && call.numbered) {
+      if (call.doubt) return this.#fail(call, { code: 'CONNECTION_LOST', message: error.message });
+      // A server below feature level 8 accepts this command only without a number.
+      call.sequence?.release();
+      delete call.sequence;
+      call.numbered = call.sent = false;
+      return this.#send(call);
     }
     if (error.code === 'LEADER_LOST' && isOrdered(call) && !this.#overHttp) {
       // The server has repeated what it could. This write would be executed after later ones.

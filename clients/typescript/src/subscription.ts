@@ -230,9 +230,10 @@ export class Live implements Subscription {
   #advance(cursor: string, room?: unknown): void {
     const { from, time, epoch, offset, from_version, ...args } = this.#args;
     const partition = String(room).replace(/^.*\//s, '');
+    // A partition without a cursor was added after the subscription began, so all its events are due.
     this.#args =
       this.#command === 'topic.subscribe'
-        ? { ...args, cursors: { ...(args.cursors as object), [partition]: cursor } }
+        ? { ...args, from: 'first', cursors: { ...(args.cursors as object), [partition]: cursor } }
         : { ...args, cursor };
     this.#skip = this.#afterCursor = 0;
   }

@@ -25,11 +25,24 @@ export class Topics {
     return this.#synap.command('topic.create', args, call).then(() => true, orIf('TOPIC_EXISTS', false));
   }
 
+  /**
+   * Adds partitions until the topic has this many; its groups rebalance. A key can then belong to another partition, so
+   * its later events can be consumed before its earlier ones.
+   */
+  async growTo(topic: string, partitions: number, call?: CommandOptions): Promise<void> {
+    await this.#synap.command('topic.alter', { topic, num_partitions: partitions }, call);
+  }
+
+  /** Changes the retention or the compaction of all partitions, also for their existing events. */
+  async configure(topic: string, settings: RoomSettings, call?: CommandOptions): Promise<void> {
+    await this.#synap.command('topic.alter', { ...settingFields(settings), topic }, call);
+  }
+
   async delete(topic: string, call?: CommandOptions): Promise<void> {
     await this.#synap.command('topic.delete', { topic }, call);
   }
 
-  /** The key of the event selects its partition. The call is not repeated after a lost connection. */
+  /** The key of the event selects its partition. A retry after a lost connection cannot duplicate it. */
   async publish<T>(
     topic: string,
     event: NewEvent<T>,

@@ -18,7 +18,7 @@ import {
 } from 'synap-client';
 
 type Texts = Record<'op' | 'key' | 'queue' | 'room' | 'group' | 'channel' | 'name' | 'via' | 'outcome', string>;
-type Numbers = Record<'id' | 'client' | 'target' | 'call' | 'timeout_ms' | 'wait_ms', number>;
+type Numbers = Record<'id' | 'client' | 'target' | 'call' | 'timeout_ms' | 'wait_ms' | 'count', number>;
 type WorkerNumbers = Record<'concurrency' | 'lease_ms' | 'lease_max_ms' | 'grace_ms', number>;
 type Request = Texts &
   Numbers &
@@ -197,6 +197,10 @@ function execute(request: Request, call: CommandOptions): unknown {
     push: () => done(synap.lists.addLast(key, [value as string], call)),
     publish: () => done(synap.queues.publish(queue, value, {}, call)),
     append: () => done(synap.rooms.publish(room, { data: value }, call)),
+    produce: () => done(synap.topics.publish(request.name, { data: value, key }, call)),
+    grow: () => synap.topics.growTo(request.name, request.count, call),
+    compact: () =>
+      synap.topics.configure(request.name, { retention: { count: request.count }, compaction: 'key' }, call),
     pop: () => synap.lists.takeFirst(key, request.wait_ms, call),
     receive: async () => (await synap.queues.receive(queue, { waitMs: request.wait_ms }, call))[0]?.text(),
     follow: () =>

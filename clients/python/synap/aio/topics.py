@@ -22,6 +22,17 @@ class AsyncTopics:
         named = {"topic": topic, "num_partitions": partitions, **settings}
         return await self._call.unless("TOPIC_EXISTS", "topic.create", **named) is not None
 
+    async def grow_to(self, topic: str, partitions: int) -> None:
+        """Adds partitions until the topic has this many; its groups rebalance.
+
+        A key can then belong to another partition, so its later events can be consumed before its earlier ones.
+        """
+        await self._call("topic.alter", topic=topic, num_partitions=partitions)
+
+    async def configure(self, topic: str, **settings: object) -> None:
+        """Changes the `retention` or the `compaction` of all partitions, also for their existing events."""
+        await self._call("topic.alter", topic=topic, **settings)
+
     async def delete(self, topic: str) -> None:
         await self._call("topic.delete", topic=topic)
 

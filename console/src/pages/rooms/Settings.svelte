@@ -1,11 +1,13 @@
-<!-- @component Creates a room or a topic, or changes what a room keeps. -->
+<!-- @component Creates a room or a topic, or changes its settings. -->
 <script lang="ts">
   import { nameOf } from '$lib/names';
   import { route } from '$lib/route.svelte';
   import { Action, Field } from '$ui';
-  import { ask, roomLink, topicLink, type Room } from './api';
+  import { ask, roomLink, topicLink, type Room, type Topic } from './api';
 
-  let { kind, present, ondone }: { kind: 'room' | 'topic'; present?: Room; ondone?: () => void } = $props();
+  let { kind, present, ondone }: { kind: 'room' | 'topic'; present?: Room | Topic; ondone?: () => void } = $props();
+
+  const topic = $derived(present && 'topic' in present ? present : undefined);
 
   let name = $state('');
   let partitions = $state<number | undefined>(4);
@@ -18,6 +20,7 @@
   function fill() {
     if (!present) return;
 
+    partitions = topic?.partitions.length;
     count = present.retention.count ?? undefined;
     bytes = present.retention.bytes ?? undefined;
     ageMs = present.retention.age_ms ?? undefined;
@@ -29,10 +32,11 @@
     // Sent only if it is or was set, because the leader can be of a version that does not know it.
     const history = memoryBytes || present?.retention.memory_bytes ? { memory_bytes: memoryBytes ?? 0 } : {};
     const retention = { count: count ?? 0, bytes: bytes ?? 0, age_ms: ageMs ?? 0, ...history };
-    const shown = present?.room ?? nameOf(name);
+    const shown = present && 'room' in present ? present.room : (topic?.topic ?? nameOf(name));
     const settings = { [kind]: shown, retention, compaction: compacted ? 'key' : 'none' };
     if (present) {
-      await ask('stream.get_or_create', settings);
+      if (topic) await ask('topic.alter', { ...settings, num_partitions: partitions });
+      else await ask('stream.get_or_create', settings);
       ondone?.();
       return 'The settings are saved.';
     }
@@ -51,7 +55,7 @@
   {run}
 >
   {#if present}
-    <p>Lower limits remove the oldest events permanently.</p>
+    <p>Lower limits remove the oldest events permanently. Compaction keeps only the latest event of each key.</p>
   {:else}
     <Field name={kind} label="Name" required bind:value={name} />
   {/if}
@@ -60,9 +64,9 @@
       name="num_partitions"
       label="Partitions"
       type="number"
-      min={1}
+      min={topic?.partitions.length ?? 1}
       required
-      hint="The number cannot be changed later."
+      hint="It can only grow. Keys then move, and later events can overtake unread ones."
       bind:value={partitions}
     />
   {/if}

@@ -10,6 +10,7 @@
   import NewGroup from './NewGroup.svelte';
   import Publish from './Publish.svelte';
   import { keeps, tiers } from './retention';
+  import Settings from './Settings.svelte';
 
   let { topic }: { topic: string } = $props();
 
@@ -37,6 +38,7 @@
   {#if stats.value}
     <Publish to={{ topic }} ondone={stats.refresh} />
     <NewGroup reads={{ topic }} />
+    <Settings kind="topic" present={stats.value} ondone={stats.refresh} />
     <Delete
       what="the topic {topic}"
       along="its events and groups"

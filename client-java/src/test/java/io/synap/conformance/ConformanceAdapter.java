@@ -16,7 +16,10 @@ import io.synap.client.live.Live;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.queue.Delivery;
 import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomItem;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.room.Topics;
 import io.synap.client.transport.CallObserver;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
@@ -206,9 +209,26 @@ public final class ConformanceAdapter {
             case "push" -> await(request, synap.lists(Codec.text()).addLast(key, List.of(value)));
             case "publish" -> await(request, synap.queues().publish(queue, value));
             case "append" -> await(request, synap.rooms().publish(room, value));
+            case "produce", "grow", "compact" -> await(request, callTopic(synap.topics(), request));
             default -> open(id, client, request);
         }
         return null;
+    }
+
+    private static CompletionStage<?> callTopic(Topics<String> topics, JsonNode request) {
+        String topic = request.path("name").asText();
+        int count = request.path("count").asInt();
+        NewEvent<String> event = NewEvent.of(request.path("value").asText());
+        return switch (request.path("op").asText()) {
+            case "grow" -> topics.growTo(topic, count);
+            case "compact" ->
+                topics.configure(
+                        topic, RoomSettings.unchanged().keepEvents(count).compactByKey(true));
+            default ->
+                topics.publish(
+                        topic,
+                        request.has("key") ? event.key(request.path("key").asText()) : event);
+        };
     }
 
     /** Starts a worker or a subscription. */

@@ -47,6 +47,19 @@ public final class TopicCliCommands {
                         "topic.create",
                         done(created -> "created with "
                                 + Plural.of(created.get("num_partitions").integer(), "partition")));
+        topic.command(
+                        "alter",
+                        "Add partitions to a topic, or change the retention and compaction of all of them.",
+                        TOPIC)
+                .with(CliParameter.number(
+                        "-p, --partitions N",
+                        "num_partitions",
+                        "Number of partitions afterwards; keys can move to other partitions."))
+                .with(StreamCliOptions.RETENTION)
+                .calls(
+                        "topic.alter",
+                        done(altered -> "altered; it has "
+                                + Plural.of(altered.get("num_partitions").integer(), "partition")));
         addEvents(topic);
         topic.command("list", "List the names of all topics.")
                 .runs(run ->

@@ -34,6 +34,21 @@ public final class BlockingTopics<T> {
         Caller.await(topics.create(topic, partitions, settings, memoryBytes));
     }
 
+    /** See {@link Topics#growTo}. */
+    public void growTo(String topic, int partitions) {
+        Caller.await(topics.growTo(topic, partitions));
+    }
+
+    /** See {@link Topics#configure(String, RoomSettings)}. */
+    public void configure(String topic, RoomSettings settings) {
+        Caller.await(topics.configure(topic, settings));
+    }
+
+    /** See {@link Topics#configure(String, RoomSettings, long)}. */
+    public void configure(String topic, RoomSettings settings, long memoryBytes) {
+        Caller.await(topics.configure(topic, settings, memoryBytes));
+    }
+
     /** See {@link Topics#delete}. */
     public void delete(String topic) {
         Caller.await(topics.delete(topic));

@@ -57,10 +57,11 @@ final class ClientRoomCommands {
 
     // Topics.
     static final Command TOPIC_CREATE = Command.once("topic.create");
+    static final Command TOPIC_ALTER = Command.once("topic.alter");
     static final Command TOPIC_DELETE = Command.once("topic.delete");
     static final Command TOPIC_LIST = Command.repeatable("topic.list");
     static final Command TOPIC_STATS = Command.repeatable("topic.stats");
-    static final Command TOPIC_PUBLISH = Command.once("topic.publish");
+    static final Command TOPIC_PUBLISH = Command.inSession("topic.publish");
 
     static final Call.Decoder<Void> DONE = new Call.Decoder<>() {
         @Override

@@ -67,6 +67,32 @@ public final class Topics<T> {
                 ClientRoomCommands.DONE);
     }
 
+    /**
+     * Adds partitions until the topic has this many; its groups rebalance. A key can then belong to another partition, so
+     * its later events can be consumed before its earlier ones. Fails with INVALID_ARGUMENT if the topic has more.
+     */
+    public CompletionStage<Void> growTo(String topic, int partitions) {
+        return caller.call(ClientRoomCommands.TOPIC_ALTER, topicArguments(topic, partitions), ClientRoomCommands.DONE);
+    }
+
+    /** Changes the retention or the compaction of all partitions, also for their existing events. */
+    public CompletionStage<Void> configure(String topic, RoomSettings settings) {
+        return caller.call(
+                ClientRoomCommands.TOPIC_ALTER, settings.addTo(topicArguments(topic)), ClientRoomCommands.DONE);
+    }
+
+    /**
+     * Changes the settings of all partitions, including their history on disk.
+     *
+     * @param memoryBytes the size of the newest events that each partition keeps in memory
+     */
+    public CompletionStage<Void> configure(String topic, RoomSettings settings, long memoryBytes) {
+        return caller.call(
+                ClientRoomCommands.TOPIC_ALTER,
+                settings.addTo(topicArguments(topic), memoryBytes),
+                ClientRoomCommands.DONE);
+    }
+
     /** Removes a topic with its events and the groups that read it. Fails with TOPIC_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete(String topic) {
         return caller.call(ClientRoomCommands.TOPIC_DELETE, topicArguments(topic), ClientRoomCommands.DONE);
@@ -85,7 +111,7 @@ public final class Topics<T> {
                 ClientRoomCommands.TOPIC_STATS, topicArguments(topic), payload -> TopicInfo.read(payload.tree()));
     }
 
-    /** Publishes an event to the partition of its key. Events without a key are distributed round-robin. */
+    /** Publishes an event to the partition of its key. Events without a key are spread over the partitions. */
     public CompletionStage<PublishedToTopic> publish(String topic, NewEvent<T> event) {
         return caller.call(
                 ClientRoomCommands.TOPIC_PUBLISH,

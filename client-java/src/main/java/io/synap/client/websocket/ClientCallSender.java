@@ -348,7 +348,7 @@ final class ClientCallSender implements Runnable {
             } else if (closeCode == CLOSED_BY_HOOK && !clientCall.isRetry) {
                 // The server has executed nothing on this connection.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
-            } else if (clientCall.call.command().retry() == Command.Retry.NEVER) {
+            } else if (clientCall.retryPolicy() == Command.Retry.NEVER) {
                 fail(
                         clientCall,
                         SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
@@ -382,10 +382,12 @@ final class ClientCallSender implements Runnable {
                         : unsentError("the call belongs to an earlier connection"));
     }
 
-    /** Sends a call again: after a backoff if the server has refused it, and at once if its leader was lost. */
+    /** Sends a call again: after a backoff if the server is unavailable, and otherwise at once. */
     void retry(OutboundClientCall clientCall, SynapClientException reason) {
         if (reason.kind() == ErrorCode.Kind.UNAVAILABLE) {
             sendQueue.pause(withJitter(clientCall.backOff(reason)));
+        } else if (clientCall.isSequenceRefused(reason)) {
+            clientCall.dropSequence();
         } else {
             clientCall.isRetry = true;
         }

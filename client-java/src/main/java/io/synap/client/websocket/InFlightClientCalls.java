@@ -97,9 +97,7 @@ final class InFlightClientCalls {
     /** Whether the call with this id can be sent again on another connection. */
     synchronized boolean isRepeatable(long id) {
         OutboundClientCall clientCall = ring[slotOf(id)];
-        return clientCall != null
-                && clientCall.id == id
-                && clientCall.call.command().retry() != Command.Retry.NEVER;
+        return clientCall != null && clientCall.id == id && clientCall.retryPolicy() != Command.Retry.NEVER;
     }
 
     /**

@@ -5,6 +5,7 @@ import io.synap.client.transport.Call;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,7 @@ final class OutboundClientCall {
     SynapClientException lastRefusal;
 
     private int refusals;
+    private boolean isSequenceDropped;
 
     OutboundClientCall(Call<?> call, @Nullable WebSocketClientConnection pinnedConnection) {
         this.call = call;
@@ -82,8 +84,28 @@ final class OutboundClientCall {
         this.bytes = (int) Math.min(size, Integer.MAX_VALUE);
     }
 
+    Command.Retry retryPolicy() {
+        return isSequenceDropped ? Command.Retry.NEVER : call.command().retry();
+    }
+
     boolean needsSequence() {
-        return call.command().retry() == Command.Retry.IN_SESSION;
+        return retryPolicy() == Command.Retry.IN_SESSION;
+    }
+
+    /** Whether the error comes from a server below feature level 8, which accepts a topic publish only without a number. */
+    boolean isSequenceRefused(SynapClientException reason) {
+        return needsSequence()
+                && reason.is(ErrorCode.NOT_SUPPORTED)
+                && call.command().name().equals("topic.publish");
+    }
+
+    /** Turns a refused call into one that has no sequence number, and was never sent. */
+    void dropSequence() {
+        releaseSequence();
+        isSequenceDropped = true;
+        session = null;
+        sequence = 0;
+        id = 0;
     }
 
     /** Releases the sequence number when the call will no longer be retried. Must be called only once. */

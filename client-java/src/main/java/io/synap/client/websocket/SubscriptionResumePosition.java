@@ -13,9 +13,6 @@ import java.util.Optional;
  */
 final class SubscriptionResumePosition {
 
-    /** The numbers of the partitions, by the names of their rooms. */
-    private final Map<String, String> partitions = new HashMap<>(0);
-
     private final Map<String, String> partitionCursors = new HashMap<>(0);
     private Optional<String> cursor;
 
@@ -46,7 +43,6 @@ final class SubscriptionResumePosition {
         }
         for (Value each : description.get("partitions").elements()) {
             String number = Long.toString(each.get("partition_id").integer());
-            partitions.put(each.get("room").text(), number);
             partitionCursors.put(number, each.get("cursor").text());
         }
     }
@@ -70,12 +66,12 @@ final class SubscriptionResumePosition {
     private void advance(WireEvent event) {
         changesAfterCursor = 0;
         duplicatesToSkip = 0;
-        String partition =
-                partitions.isEmpty() ? null : partitions.get(event.get("room").text());
-        if (partition == null) {
+        if (partitionCursors.isEmpty()) {
             cursor = event.cursor();
         } else {
-            partitionCursors.put(partition, event.cursor().orElseThrow());
+            String room = event.get("room").text();
+            partitionCursors.put(
+                    room.substring(room.lastIndexOf('/') + 1), event.cursor().orElseThrow());
         }
     }
 
@@ -83,8 +79,13 @@ final class SubscriptionResumePosition {
     Arguments applyTo(Arguments original) {
         Arguments arguments =
                 cursor.isEmpty() ? original.copy() : original.without("cursor").text("cursor", cursor.get());
+        // A partition without a cursor was added after the subscription began, so all its events are due.
         return partitionCursors.isEmpty()
                 ? arguments
-                : arguments.without("cursors").textMap("cursors", partitionCursors);
+                : arguments
+                        .without("from")
+                        .text("from", "first")
+                        .without("cursors")
+                        .textMap("cursors", partitionCursors);
     }
 }
