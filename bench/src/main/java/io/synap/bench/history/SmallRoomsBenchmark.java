@@ -39,14 +39,12 @@ public final class SmallRoomsBenchmark implements BenchmarkScenario {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
             fill(env, server, rooms);
         }
-        env.synapMetric(ID + "disk", "data folder / payloads", "×")
-                .add((double) allocatedBytes(folder) / rooms.payloadBytes());
+        recordValue(env, "disk", "data folder / payloads", "×", (double) allocatedBytes(folder) / rooms.payloadBytes());
         try (BenchServer server = env.launch(env.synap(), options)) {
             var length = new StartupTimeProbe.Probe(
                     List.of("XLEN", InterleavedRooms.name(0)), Integer.toString(EVENTS_PER_ROOM));
             long firstReplyNanos = StartupTimeProbe.await(server, length, BenchmarkEnvironment.READY_TIMEOUT);
-            env.synapMetric(ID + "restart", "restart to first XLEN", "ms")
-                    .add((firstReplyNanos - server.startedNanos()) / 1e6);
+            recordValue(env, "restart", "restart to first XLEN", "ms", (firstReplyNanos - server.startedNanos()) / 1e6);
             try (BenchRespClient connection = server.connect()) {
                 CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
                 rooms.verify(connection);
@@ -65,10 +63,19 @@ public final class SmallRoomsBenchmark implements BenchmarkScenario {
             recordCost(env, "append", watch.costPerOperation(rooms.events()));
         }
         var _ = HistoryRooms.awaitSealed(server);
-        env.synapMetric(ID + "files", "history files", "files").unguarded().add(server.metric("synap_history_files"));
-        env.synapMetric(ID + "outlines", "outlines in memory", "bytes/event")
-                .add(server.metric("synap_history_outline_bytes") / rooms.events());
+        recordValue(env, "files", "history files", "files", server.metric("synap_history_files"));
+        recordValue(
+                env,
+                "outlines",
+                "outlines in memory",
+                "bytes/event",
+                server.metric("synap_history_outline_bytes") / rooms.events());
         server.stopCleanly();
+    }
+
+    private static void recordValue(BenchmarkEnvironment env, String id, String title, String unit, double value) {
+        env.synapMetric(ID + id, title, unit).add(value);
+        env.printProgress("%s: %,.2f %s", title, value, unit);
     }
 
     private static void recordCost(BenchmarkEnvironment env, String phase, OperationCost cost) {

@@ -109,9 +109,8 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
             FileStore files, Path directory, HistoryFileStoreOptions options, boolean stepped, Clock clock)
             throws IOException {
         HistoryFolder folder = new HistoryFolder(files, directory);
-        folder.sweep();
         DiskHistoryFileStore store = new DiskHistoryFileStore(folder, options, stepped, clock);
-        List<HistoryFileId> existingIds = folder.list();
+        List<HistoryFileId> existingIds = folder.sweep();
         for (HistoryFileId fileId : existingIds) {
             store.table.addExisting(fileId, files.size(folder.path(fileId)));
         }

@@ -107,7 +107,7 @@ final class HistoryFileFlusher {
         }
     }
 
-    /** Writes and deletes at most one file each; returns whether anything was done. */
+    /** Deletes at most one file, and writes at most one batch; returns whether anything was done. */
     boolean step() {
         if (!started.get()) {
             return false;
@@ -170,18 +170,20 @@ final class HistoryFileFlusher {
     }
 
     private boolean writeNext() {
-        HistoryFileState state = table.claimNextUnwritten();
-        if (state == null) {
+        List<HistoryFileState> batch = table.claimNextUnwritten();
+        if (batch.isEmpty()) {
             return false;
         }
         boolean wasFailing = table.isFailing();
         try {
-            files.write(state);
+            files.write(batch);
             if (wasFailing) {
                 LOG.info("history files can be written again");
             }
             return true;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            // The other files of the batch stay queued, and are retried one at a time.
+            HistoryFileState state = batch.getFirst();
             IOException failure =
                     folder.withFileName(state.id, e instanceof IOException ioFailure ? ioFailure : new IOException(e));
             if (!wasFailing && !table.isClosed()) {
@@ -193,7 +195,7 @@ final class HistoryFileFlusher {
             onProgress.run();
             return false;
         } finally {
-            table.unclaim(state);
+            batch.forEach(table::unclaim);
         }
     }
 

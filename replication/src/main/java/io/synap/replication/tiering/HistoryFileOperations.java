@@ -39,18 +39,30 @@ final class HistoryFileOperations {
         this.onUnavailable = onUnavailable;
     }
 
-    /** Writes a pinned, unwritten file durably, from memory or, for a reseal, from its source file. */
-    void write(HistoryFileState state) throws IOException {
-        HistoryFileState source = state.source;
-        if (source == null) {
-            long content = Objects.requireNonNull(state.content).address();
-            table.markStored(
-                    state, writeBlocks(state, block -> content + (long) block * BLOCK_BYTES), /* damaged= */ false);
+    /** Writes claimed files durably: one reseal, or files from memory, which share an fsync of the folder. */
+    void write(List<HistoryFileState> batch) throws IOException {
+        HistoryFileState source = batch.getFirst().source;
+        if (source != null) {
+            writeReseal(batch.getFirst(), source);
             return;
         }
+        long[] fileBytes = new long[batch.size()];
+        for (int i = 0; i < batch.size(); i++) {
+            long content = Objects.requireNonNull(batch.get(i).content).address();
+            fileBytes[i] = writeBlocks(batch.get(i), block -> content + (long) block * BLOCK_BYTES);
+        }
+        folder.sync();
+        for (int i = 0; i < batch.size(); i++) {
+            table.markStored(batch.get(i), fileBytes[i], /* damaged= */ false);
+        }
+    }
+
+    private void writeReseal(HistoryFileState state, HistoryFileState source) throws IOException {
         try (HistoryFileReader reader = folder.open(source.id, state.length);
                 ErasedBlocks blocks = new ErasedBlocks(reader, state.erased)) {
-            table.markStored(state, writeBlocks(state, blocks), blocks.unreadableBlocks > 0);
+            long bytes = writeBlocks(state, blocks);
+            folder.sync();
+            table.markStored(state, bytes, blocks.unreadableBlocks > 0);
             if (blocks.unreadableBlocks > 0) {
                 LOG.error(
                         "{} lacks {} because of corruption in {}",
@@ -99,6 +111,7 @@ final class HistoryFileOperations {
         try {
             long bytes = folder.verify(temporary, id, state.length);
             rename(temporary, state);
+            folder.sync();
             table.markStored(state, bytes, /* damaged= */ false);
         } catch (IOException | RuntimeException e) {
             discard(temporary, e);
@@ -112,7 +125,6 @@ final class HistoryFileOperations {
         synchronized (deletionLock) {
             files.rename(temporary, folder.path(state.id));
         }
-        folder.sync();
     }
 
     private void discard(Path temporary, Exception cause) {

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * number 0, which keeps all files.
  */
 final class HistoryFileTable {
+    private static final int BATCH_FILES_MAX = 16;
+    private static final int BATCH_BYTES = 256 << 10;
+
     private final HistoryFileBufferPool buffers;
     private final BlockCache cache;
 
@@ -264,16 +267,26 @@ final class HistoryFileTable {
         return wasStored;
     }
 
-    /** Claims and pins the next file to write. A reseal is skipped until its source file is written. */
-    synchronized @Nullable HistoryFileState claimNextUnwritten() {
+    /**
+     * Claims and pins the next file to write, or from a long queue a batch of small files. A reseal is never in a batch,
+     * and is skipped until its source file is written.
+     */
+    synchronized List<HistoryFileState> claimNextUnwritten() {
+        int filesMax = failing || unwritten.size() < BATCH_FILES_MAX ? 1 : BATCH_FILES_MAX;
+        List<HistoryFileState> batch = new ArrayList<>();
+        long bytes = 0;
         for (HistoryFileState state : unwritten) {
-            if (!closed && !state.claimed && (state.source == null || !state.source.unwritten)) {
+            if (!closed && !state.claimed && (state.source == null || (batch.isEmpty() && !state.source.unwritten))) {
                 state.claimed = true;
                 state.pins++;
-                return state;
+                batch.add(state);
+                bytes += state.length;
+                if (state.source != null || batch.size() == filesMax || bytes >= BATCH_BYTES) {
+                    break;
+                }
             }
         }
-        return null;
+        return batch;
     }
 
     /** Releases a file that {@link #claimNextUnwritten} has claimed. */

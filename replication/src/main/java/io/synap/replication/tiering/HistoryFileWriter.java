@@ -33,7 +33,7 @@ final class HistoryFileWriter implements AutoCloseable {
     private static final int WRITE_BYTES = 512 << 10;
 
     private final FileIoBuffer header = new FileIoBuffer(4 << 10);
-    private final FileIoBuffer output = new FileIoBuffer(WRITE_BYTES + COMPRESSED_BYTES_MAX);
+    private final FileIoBuffer output = new FileIoBuffer(4 << 10);
     /** Only the native LZ4 library supports acceleration. */
     private final LZ4Compressor compressor =
             LZ4 == LZ4Factory.fastestJavaInstance() ? LZ4.fastCompressor() : LZ4.fastResetCompressor(ACCELERATION);
@@ -43,6 +43,7 @@ final class HistoryFileWriter implements AutoCloseable {
         int blocks = HistoryFileFormat.blockCount(length);
         int headerBytes = HistoryFileFormat.headerBytes(length);
         header.grow(headerBytes, 0);
+        output.grow((long) Math.min(length, WRITE_BYTES) + COMPRESSED_BYTES_MAX, 0);
         long headerAddress = header.address();
         long position = headerBytes;
         int buffered = 0;

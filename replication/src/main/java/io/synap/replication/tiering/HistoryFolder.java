@@ -42,10 +42,11 @@ public final class HistoryFolder {
 
     /** Returns the ids of the files in the folder. */
     public List<HistoryFileId> list() throws IOException {
-        return names().stream()
-                .map(HistoryFileId::parse)
-                .filter(Objects::nonNull)
-                .toList();
+        return idsOf(names());
+    }
+
+    private static List<HistoryFileId> idsOf(List<String> names) {
+        return names.stream().map(HistoryFileId::parse).filter(Objects::nonNull).toList();
     }
 
     /**
@@ -127,9 +128,9 @@ public final class HistoryFolder {
 
     /**
      * Deletes incomplete files and fsyncs the folder, because a killed process may have left a rename that is not
-     * durable.
+     * durable. Returns the ids of the complete files.
      */
-    void sweep() throws IOException {
+    List<HistoryFileId> sweep() throws IOException {
         List<String> names = names();
         for (String name : names) {
             if (name.endsWith(WRITING_SUFFIX)) {
@@ -139,6 +140,7 @@ public final class HistoryFolder {
         if (!names.isEmpty()) {
             sync();
         }
+        return idsOf(names);
     }
 
     long freeBytes() throws IOException {

@@ -57,6 +57,29 @@ class FileRunStoreTest {
     }
 
     @Test
+    void batchOfSmallFilesSurvivesAPowerCutAndTakesOnlyItsSizeInTheCache() throws IOException {
+        SimulatedFileStore disk = new SimulatedFileStore();
+        List<HistoryFileId> ids = IntStream.range(0, 16)
+                .mapToObj(number -> new HistoryFileId(2, number))
+                .toList();
+        try (DiskHistoryFileStore store = stepped(disk, 0)) {
+            ids.forEach(id -> store.add(id, 100, address -> RawMemory.copy(CONTENT, 0, address, 100)));
+            var _ = store.step();
+            assertThat(ids).allMatch(store::isStored);
+            disk.cutPower();
+        }
+        disk.restorePower(new Random(1));
+
+        try (DiskHistoryFileStore store = stepped(disk, BLOCK_BYTES)) {
+            for (HistoryFileId id : ids) {
+                store.retain(id, 100);
+                assertThat(load(store, id, 0, 100)).isEqualTo(Arrays.copyOf(CONTENT, 100));
+            }
+            assertThat(store.stats().cacheBytes()).isEqualTo(1600);
+        }
+    }
+
+    @Test
     void onlySequentialReadsTriggerReadAhead() throws IOException {
         try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 64 << 20)) {
             add(store, RUN);
