@@ -70,6 +70,10 @@ final class RoomRetentionEnforcer {
      * removed.
      */
     long enforceSizeLimits(StreamRoom room) {
+        if (room.isCompactionPending) {
+            // Superseded events must not displace the only event of another key.
+            return 0;
+        }
         long removed = 0;
         StreamRoom.Config config = room.config;
         if (config.eventsMax() > 0 && room.length > config.eventsMax()) {
@@ -303,10 +307,14 @@ final class RoomRetentionEnforcer {
         long removed = 0;
         while (removed < eventsMax && deadlines.firstMajor() <= now) {
             StreamRoom room = store.roomByNumber(deadlines.firstPayload());
-            long cutoffMillis = now - room.config.ageMillisMax() + 1;
-            removed += room.isCompactionPending
-                    ? compactor.advance(room, eventsMax - removed)
-                    : trimForRetention(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
+            long remaining = eventsMax - removed;
+            if (room.isCompactionPending) {
+                removed += compactor.advance(room, remaining);
+                var _ = enforceSizeLimits(room);
+            } else {
+                long cutoffMillis = now - room.config.ageMillisMax() + 1;
+                removed += trimForRetention(room, Trim.By.TIME, cutoffMillis, remaining, protectedOffset(room));
+            }
             rescheduleAgeTrim(room);
         }
         chunks.freeDropped();

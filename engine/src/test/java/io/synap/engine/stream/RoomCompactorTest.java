@@ -71,6 +71,14 @@ final class RoomCompactorTest {
     }
 
     @Test
+    void sizeLimitCountsOnlyTheEventsThatCompactionKeeps() {
+        compactExisting();
+        store.configure("r", Mode.UPDATE, new Settings(3L, null, null, null));
+        store.advance(10_000);
+        assertThat(store.offsets("r")).containsExactly(1L, 1_998L, 1_999L);
+    }
+
+    @Test
     void compactionEndsWhenItIsDisabledOrItsEventsAreTrimmed() {
         compactExisting();
         store.configure("r", Mode.UPDATE, new Settings(null, null, null, false));
