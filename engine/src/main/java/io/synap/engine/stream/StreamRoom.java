@@ -321,11 +321,6 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
         return chunkCount() == 0 ? 0 : chunk(chunkCount() - 1).lastEvent();
     }
 
-    /** Whether the room has events that compaction neither covers nor is about to cover. */
-    public boolean hasUncompactedEvents() {
-        return length > 0 && !isCompactionPending && (!config.compacted() || firstOffset() < compactedFrom);
-    }
-
     /** The event with this key in a compacted room; 0 if there is none. */
     public long eventWithKey(long key, int length) {
         return compactionIndex == null ? 0 : compactionIndex.find(this, key, length);

@@ -53,17 +53,15 @@ final class RoomCompactorTest {
             assertThat(restored.shard.streams().usedBytes())
                     .isEqualTo(store.shard.streams().usedBytes());
         }
-        assertThat(store.room("r").hasUncompactedEvents()).isFalse();
         assertThat(store.advance(1)).isZero();
     }
 
     @Test
-    void operationOfAnEarlierReleaseSparesExistingEventsUntilCompactionIsSetAgain() {
+    void operationOfAnEarlierReleaseSparesExistingEventsUntilTheirCompactionIsRequested() {
         store.configure("r", Mode.UPDATE, COMPACTED);
         store.add("r", "*", "key", "k0");
         store.advance(10_000);
         assertThat(store.room("r").length()).isEqualTo(2_001);
-        assertThat(store.room("r").hasUncompactedEvents()).isTrue();
 
         compactExisting();
         store.advance(10_000);

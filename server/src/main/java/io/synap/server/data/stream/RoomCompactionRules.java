@@ -14,19 +14,19 @@ public final class RoomCompactionRules {
 
     /**
      * Validates a change of settings, and returns whether it must compact the room's existing events. That is requested
-     * only if there are any, so that other changes do not raise the feature level.
+     * only if it enables compaction and there are any, so that other changes do not raise the feature level.
      *
      * @throws SynapException INVALID_ARGUMENT if the room has sealed events
      */
     public static boolean mustCompactExisting(ShardAccessor access, @Nullable StreamRoom room, Settings changes) {
-        if (room == null || !Boolean.TRUE.equals(changes.compacted())) {
+        if (room == null || room.config().compacted() || !Boolean.TRUE.equals(changes.compacted())) {
             return false;
         }
-        if (!room.config().compacted() && room.sealedLength() > 0) {
+        if (room.sealedLength() > 0) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
                     "a room with sealed events cannot be compacted; trim them, or copy them to a compacted room");
         }
-        return room.hasUncompactedEvents() && access.mayUseFeatureLevel(FeatureLevel.TOPIC_CHANGES);
+        return room.length() > 0 && access.mayUseFeatureLevel(FeatureLevel.TOPIC_CHANGES);
     }
 }
