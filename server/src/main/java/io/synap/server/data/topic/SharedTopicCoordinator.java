@@ -268,6 +268,10 @@ public final class SharedTopicCoordinator {
     /** Alters a topic, and shares it first if necessary. A retry applies the same values again. */
     private void alter(AlterTopicRequest request) throws IOException, InterruptedException {
         Bytes name = request.name();
+        SharedTopic before = table.find(name);
+        if (before != null) {
+            completeInterruptedChange(name, before.id(), topic -> topic.state() == State.ALTERING);
+        }
         convertToShared(List.of(name), 0);
         SharedTopic current = table.find(name);
         if (current == null || current.createdMillis() != request.createdMillis()) {
@@ -332,7 +336,7 @@ public final class SharedTopicCoordinator {
         try {
             applyToShardsAndSyncCopies(topic -> topic.name().equals(name) && isPending.test(topic));
         } catch (SynapException e) {
-            // True if the pending change is a creation or deletion of the very topic that this request names.
+            // True if the pending change creates, alters or deletes the very topic that this request names.
             boolean hasBegun =
                     before != null && before.id() == id && before.state() != State.SHARING && isPending.test(before);
             throw hasBegun ? new SynapException(ErrorCode.LEADER_LOST, String.valueOf(e.getMessage())) : e;
