@@ -116,6 +116,8 @@ public enum BenchmarkSuite {
           Rooms have a `memory_bytes` of 16 MB, and all servers sync each second. Only Synap compresses. Generator and
           peers are those of [the streams](benchmarks-stream.md).
         - **capacity**: one room, with `memory.max` 512 MB. Peak memory is `VmHWM`. A restart follows a clean stop.
+        - **small-rooms**: `XADD` to 20,000 rooms in turn, which gives the smallest files, with `memory.max` 256 MB and
+          `persistence.history.room_memory_bytes` 1 MB. The data folder includes snapshots and log, in whole disk blocks.
         - **append**: a round is a tenth of the events. The room *without history* trims to 16 MB. Kafka gets each pipeline
           as one record batch.
         - **read**: one consumer, with `XRANGE COUNT 500` or as an ordered push consumer of NATS. *Cold* follows the
@@ -123,6 +125,9 @@ public enum BenchmarkSuite {
         - **get**: an open loop of GETs. The *paced* reader takes 50 MB a second, the *unpaced* one competes with server
           and generator for the cores; CPU includes their reads. For *hung*, FIFOs replace the files of a room, and eight
           reads block until they time out.
+        - **full-disk**: random events of 8 KB, 1 % of them dead letters, fill a private tmpfs of 128 MiB up to its reserve.
+          The room keeps 4 MB in memory. Log segments have 4 MB, and `SAVE` trims them during the fill only. After
+          retention is lowered, the disk has recovered when the files have shrunk by 8 MiB and an append succeeds.
         """),
     PUBSUB("Benchmarks: pub/sub", """
         - **The load generator** is the same for all servers and runs in the benchmark's process: one

@@ -18,9 +18,11 @@ import io.synap.bench.harness.BenchWorkloadSettings;
 import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.history.HistoryAppendBenchmark;
 import io.synap.bench.history.HistoryCapacityBenchmark;
+import io.synap.bench.history.HistoryFullDiskBenchmark;
 import io.synap.bench.history.HistoryIsolationBenchmark;
 import io.synap.bench.history.HistoryReadBenchmark;
 import io.synap.bench.history.HistoryRooms;
+import io.synap.bench.history.SmallRoomsBenchmark;
 import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.loops.EventLoopScalingBenchmark;
 import io.synap.bench.pubsub.NatsPubSubProtocol;
@@ -390,9 +392,11 @@ public final class BenchSuiteRegistry {
         List<BenchmarkTarget<BrokerBenchClient>> readers = plan.targets(sealed);
         plan.peer("nats").ifPresent(targetAdder(readers, "NATS JetStream", EventSequenceClients.JETSTREAM));
         plan.add("capacity", new HistoryCapacityBenchmark())
+                .add("small-rooms", new SmallRoomsBenchmark())
                 .add("append", new HistoryAppendBenchmark(appenders))
                 .add("read", new HistoryReadBenchmark(readers))
-                .add("get", new HistoryIsolationBenchmark());
+                .add("get", new HistoryIsolationBenchmark())
+                .add("full-disk", new HistoryFullDiskBenchmark());
     }
 
     private static void pubSub(SuitePlan plan) {

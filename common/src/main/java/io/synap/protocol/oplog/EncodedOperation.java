@@ -54,6 +54,9 @@ public final class EncodedOperation {
     /** Returns the lowest feature level (data format version) that a node must support to read the operation. */
     public static int featureLevel(long operation) {
         byte type = type(operation);
+        if (type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.compactsExisting(operation)) {
+            return OperationType.TOPIC_CHANGES_LEVEL;
+        }
         if ((type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation))
                 || (type == OperationType.SHARED_CREATE
                         && SharedGroupOperationCodec.continuesDeliveryNumbers(operation))) {
@@ -61,6 +64,9 @@ public final class EncodedOperation {
         }
         if (type == OperationType.QUEUE_PUBLISH && hasFlag(operation, OperationFlags.OVERSHOOTS)) {
             return OperationType.QUEUE_OVERSHOOT_LEVEL;
+        }
+        if (type == OperationType.ROOM_SEAL && StreamOperationCodec.sealsLastChunk(operation)) {
+            return OperationType.LAST_CHUNK_SEAL_LEVEL;
         }
         // Databases other than 0 need feature level 2.
         return Math.max(database(operation) != 0 ? 2 : 1, OperationType.featureLevel(type));

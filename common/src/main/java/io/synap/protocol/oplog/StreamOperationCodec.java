@@ -29,6 +29,7 @@ public final class StreamOperationCodec {
     private static final int SETS_BYTES_MAX = 2;
     private static final int SETS_AGE_MAX = 4;
     private static final int SETS_COMPACTED = 8;
+    private static final int COMPACTS_EXISTING = 32;
 
     /** The last byte of ROOM_SET_ID, which means that the id of a trimmed event is never assigned again. */
     private static final int FORBIDS_TRIMMED_IDS = 1;
@@ -80,7 +81,7 @@ public final class StreamOperationCodec {
             case Seal seal -> {
                 writer.begin(OperationType.ROOM_SEAL, seal.room())
                         .putLong(seal.epoch())
-                        .putLong(seal.firstOffset())
+                        .putLong(seal.includesLastChunk() ? ~seal.firstOffset() : seal.firstOffset())
                         .putLong(seal.lastOffset());
                 writeFileId(seal.fileId(), writer);
             }
@@ -101,7 +102,8 @@ public final class StreamOperationCodec {
                 | (settings.bytesMax() == null ? 0 : SETS_BYTES_MAX)
                 | (settings.ageMillisMax() == null ? 0 : SETS_AGE_MAX)
                 | (settings.compacted() == null ? 0 : SETS_COMPACTED)
-                | (settings.memoryBytes() == null ? 0 : SETS_MEMORY_BYTES);
+                | (settings.memoryBytes() == null ? 0 : SETS_MEMORY_BYTES)
+                | (configure.compactsExisting() ? COMPACTS_EXISTING : 0);
         writer.begin(OperationType.ROOM_CONFIGURE, configure.room())
                 .putByte(configure.mode().code())
                 .putByte(presentMask)
@@ -114,9 +116,28 @@ public final class StreamOperationCodec {
         }
     }
 
+    /** Whether a ROOM_CONFIGURE also compacts the existing events. */
+    public static boolean compactsExisting(long operation) {
+        return (RawMemory.getByte(EncodedOperation.valueAddress(operation) + 1) & COMPACTS_EXISTING) != 0;
+    }
+
     /** Whether a ROOM_CONFIGURE has the setting memoryBytes. */
     static boolean setsMemoryBytes(long operation) {
         return (RawMemory.getByte(EncodedOperation.valueAddress(operation) + 1) & SETS_MEMORY_BYTES) != 0;
+    }
+
+    /**
+     * Whether a ROOM_SEAL includes the room's last chunk. Its complemented offset matches no chunk in an earlier
+     * release, which therefore cannot write fewer events under the same file id.
+     */
+    static boolean sealsLastChunk(long operation) {
+        return RawMemory.getLong(EncodedOperation.valueAddress(operation) + Long.BYTES) < 0;
+    }
+
+    private static Seal readSeal(Bytes room, OperationBodyReader body) {
+        long epoch = body.getLong();
+        long first = body.getLong();
+        return new Seal(room, epoch, first < 0 ? ~first : first, body.getLong(), readFileId(body), first < 0);
     }
 
     private static void writeFileId(HistoryFileId fileId, OperationWriter writer) {
@@ -192,7 +213,8 @@ public final class StreamOperationCodec {
                 RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().wrap(operation);
         return switch (EncodedOperation.type(operation)) {
-            case OperationType.ROOM_CONFIGURE -> new Configure(room, Mode.of(body.getByte()), readSettings(body));
+            case OperationType.ROOM_CONFIGURE ->
+                new Configure(room, Mode.of(body.getByte()), readSettings(body), compactsExisting(operation));
             case OperationType.ROOM_DELETE -> new StreamOperation.Delete(room);
             case OperationType.ROOM_APPEND -> new Append(room, body.getByte() != 0, readTrim(body), readEvents(body));
             case OperationType.ROOM_TRIM -> new TrimRoom(room, readTrim(body));
@@ -201,8 +223,7 @@ public final class StreamOperationCodec {
             case OperationType.ROOM_SET_ID ->
                 new SetId(room, body.getLong(), body.getLong(), body.getLong(), body.getLong(), body.getLong());
             // Sealing moves events to a history file on disk. Fields: epoch, firstOffset, lastOffset, file id.
-            case OperationType.ROOM_SEAL ->
-                new Seal(room, body.getLong(), body.getLong(), body.getLong(), readFileId(body));
+            case OperationType.ROOM_SEAL -> readSeal(room, body);
             // Resealing rewrites a history file. Fields: epoch, firstOffset, source file id, target file id.
             case OperationType.ROOM_RESEAL ->
                 new Reseal(room, body.getLong(), body.getLong(), readFileId(body), readFileId(body));

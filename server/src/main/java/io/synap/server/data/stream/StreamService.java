@@ -109,6 +109,28 @@ public final class StreamService {
      */
     public OperationOutcome configure(NativeRange room, Mode mode, Settings requested) {
         ensureWritable(room);
+        if (mode == Mode.CREATE || !Boolean.TRUE.equals(requested.compacted())) {
+            return validateAndConfigure(room, mode, requested, /* compactsExisting= */ false);
+        }
+        // The transaction keeps the room from being sealed after the check.
+        access.begin(1L << HashSlots.shardOf(room.address(), room.length()));
+        try {
+            return validateAndConfigure(room, mode, requested, mustCompactExisting(room, requested));
+        } finally {
+            access.commit();
+        }
+    }
+
+    private boolean mustCompactExisting(NativeRange room, Settings requested) {
+        try {
+            return RoomCompactionRules.mustCompactExisting(access, lockAndFindRoom(room), requested);
+        } finally {
+            unlock();
+        }
+    }
+
+    private OperationOutcome validateAndConfigure(
+            NativeRange room, Mode mode, Settings requested, boolean compactsExisting) {
         if (mode != Mode.UPDATE) {
             StreamLimits.checkName(room.length());
         }
@@ -122,7 +144,7 @@ public final class StreamService {
         Bytes name = Bytes.of(room);
         Settings defaults = mode == Mode.UPDATE ? null : access.defaultRoomSettings(room);
         if (defaults == null) {
-            return execute(new StreamOperation.Configure(name, mode, settings));
+            return execute(new StreamOperation.Configure(name, mode, settings, compactsExisting));
         }
         Settings initialSettings = new Settings(
                 orDefault(settings.eventsMax(), defaults.eventsMax()),
@@ -135,7 +157,7 @@ public final class StreamService {
         try {
             OperationOutcome created = execute(new StreamOperation.Configure(name, Mode.CREATE, initialSettings));
             return mode == Mode.EITHER && created.rejection() == ErrorCode.ROOM_EXISTS
-                    ? execute(new StreamOperation.Configure(name, Mode.UPDATE, settings))
+                    ? execute(new StreamOperation.Configure(name, Mode.UPDATE, settings, compactsExisting))
                     : created;
         } finally {
             access.commit();
