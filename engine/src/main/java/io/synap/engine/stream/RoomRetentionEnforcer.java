@@ -308,6 +308,7 @@ final class RoomRetentionEnforcer {
                     ? compactor.advance(room, eventsMax - removed)
                     : trimForRetention(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
             rescheduleAgeTrim(room);
+            store.historyFiles.candidates.onRoomChanged(room);
         }
         chunks.freeDropped();
         return removed;

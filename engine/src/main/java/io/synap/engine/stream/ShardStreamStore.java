@@ -325,7 +325,9 @@ public final class ShardStreamStore implements DataTypeStore {
      * the groups, and updates the room's deadline.
      */
     void reapplyRetention(StreamRoom room) {
-        var _ = retention.enforceSizeLimits(room);
+        if (retention.enforceSizeLimits(room) > 0) {
+            historyFiles.candidates.onRoomChanged(room);
+        }
         retention.rescheduleAgeTrim(room);
         chunks.freeDropped();
     }

@@ -185,6 +185,18 @@ final class SealedRoomTest {
     }
 
     @Test
+    void expiredEventsDoNotCountAsSealable() {
+        rooms.configure("r", Mode.CREATE, new Settings(null, null, 1_000L, null, 1L));
+        fill(10);
+        assertThat(history.sealableBytes()).isPositive();
+
+        rooms.now += 1_000;
+
+        assertThat(rooms.advance(100)).isEqualTo(10);
+        assertThat(history.sealableBytes()).isZero();
+    }
+
+    @Test
     void appendStartsANewChunkWhenTheLastChunkIsOffloadedToDisk() {
         fillAndSeal(32);
         rooms.remove("r", "32-0");
