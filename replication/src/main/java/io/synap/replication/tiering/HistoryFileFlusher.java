@@ -33,7 +33,7 @@ final class HistoryFileFlusher {
      */
     private static final int THREADS = 3;
 
-    /** A step of the scan verifies this fraction of the remaining files, so a million files take less than a day. */
+    /** A step of the scan verifies this fraction of the remaining files, so a million files take about a day. */
     private static final int SCAN_DIVISOR = 16_384;
 
     private static final long SCAN_NANOS = TimeUnit.DAYS.toNanos(1);
@@ -242,6 +242,8 @@ final class HistoryFileFlusher {
                 files.verifyIfReferenced(queue.remove());
             }
         }
+        // The pause starts after the scan. Otherwise a slow scan would run again after each single deletion.
+        tickDueNanos = nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS);
     }
 
     private void measureDisk() {
