@@ -316,6 +316,7 @@ final class RoomRetentionEnforcer {
                 removed += trimForRetention(room, Trim.By.TIME, cutoffMillis, remaining, protectedOffset(room));
             }
             rescheduleAgeTrim(room);
+            store.historyFiles.candidates.onRoomChanged(room);
         }
         chunks.freeDropped();
         return removed;
