@@ -198,13 +198,18 @@ public final class ShardHistory {
      * Without it, the sink receives outlines. The operation must be one that {@linkplain OperationType#deliversEvents
      * delivers events}.
      *
-     * <p>If a miss occurs after a full batch of file ranges (about 4 MiB) was staged, this does not throw, but lowers
+     * <p>If a miss occurs after a full batch of file ranges (about 32 MiB) was staged, this does not throw, but lowers
      * the count in the encoded operation to the staged events. A claim by ids has no count, and needs all of its
      * events.
      *
      * @throws HistoryFileCacheMissException if fields must be loaded first; nothing has changed
      */
     public void stage(long operation, long now) {
+        stage(operation, now, null);
+    }
+
+    /** Like {@link #stage(long, long)}. A dry run passes its forecast, which accounts for its earlier commands. */
+    public void stage(long operation, long now, @Nullable GroupDeliveryForecast forecast) {
         if (fileTable.references.isEmpty()) {
             return;
         }
@@ -218,7 +223,7 @@ public final class ShardHistory {
         SharedConsumerGroup group =
                 groups == null ? null : groups.find(body.wrap(operation).nextBytesAddress(), body.lastBytesLength());
         if (groups != null && group != null && (group.room.historyFiles != null || groups.hasRetainedEvents())) {
-            new GroupDeliveryStager(fileTable.fieldReader, group, body)
+            new GroupDeliveryStager(fileTable.fieldReader, group, body, forecast)
                     .stage(EncodedOperation.type(operation), Math.max(now, shardTime.getAsLong()));
         }
     }

@@ -38,6 +38,11 @@ public final class HistoryFileRangeCollector {
         bytes += to - from;
     }
 
+    /** The approximate number of bytes that a store loads for the ranges. */
+    public long loadBytes() {
+        return bytes;
+    }
+
     public boolean isFull() {
         return bytes >= BYTES_MAX;
     }

@@ -239,23 +239,25 @@ final class SealedRoomTest {
 
     @Test
     void consumerGroupReadReturnsNoMoreEventsThanOneDiskLoadFetches() {
-        fillAndSeal(6_000);
+        for (int file = 0; file < 6; file++) {
+            fillAndSeal(6_000);
+        }
         rooms.apply(new SharedGroupOperation.Create(
                 ROOM,
                 GROUP,
-                new SharedGroupOperation.Config(0, 0, 0, 0, true, 100, 10_000),
+                new SharedGroupOperation.Config(0, 0, 0, 0, true, 100, 40_000),
                 new Start.First(),
                 -1,
                 true,
                 10));
-        byte[] read = SealedRoomFixture.encoded(groupRead(6_000, false));
+        byte[] read = SealedRoomFixture.encoded(groupRead(36_000, false));
         var _ = store.loading(() -> {
             SealedRoomFixture.with(read, address -> history.stage(address, rooms.now));
             return true;
         });
         List<Seen> delivered = new ArrayList<>();
         sealed.apply(read, delivery -> delivered.add(RoomEngineFixture.seen(GroupEventDelivery.event(delivery))));
-        assertThat(delivered.size()).isBetween(4_000, 4_200);
+        assertThat(delivered.size()).isBetween(32_000, 33_600);
         assertThat(read).isEqualTo(SealedRoomFixture.encoded(groupRead(delivered.size(), false)));
         assertThat(delivered).isEqualTo(sealed.read(room(), 0, delivered.size(), false));
     }

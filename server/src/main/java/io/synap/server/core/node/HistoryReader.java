@@ -3,9 +3,9 @@ package io.synap.server.core.node;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.session.IdempotencySessionStore.RequestStatus;
+import io.synap.engine.stream.GroupDeliveryForecast;
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationFlags;
@@ -26,26 +26,11 @@ import org.jspecify.annotations.Nullable;
  * earlier ranges, so it completes however small the cache is.
  *
  * <p>A transaction can only be retried as a whole, which is impossible after its first change. A
- * {@link TransactionDryRun} therefore triggers the misses beforehand. {@link LateMiss} covers the misses that the dry
- * run cannot foresee.
+ * {@link TransactionDryRun} therefore triggers the misses beforehand. A <em>late</em> miss is one that the dry run has not
+ * foreseen. It suspends a script if possible, and otherwise the thread waits for the disk. The load limit never refuses
+ * a late miss, because the earlier changes would remain.
  */
 public final class HistoryReader {
-    /** How a miss is handled in a transaction that can no longer be retried. */
-    public enum LateMiss {
-        /** The command gets HISTORY_UNAVAILABLE. The replies of the earlier commands still reach the client. */
-        FAIL,
-        /** The command throws {@link HistoryMissException}. Its script is suspended, and retries only that command. */
-        SUSPEND,
-        /** The thread waits. The script cannot be suspended, and an error would lose the events that it has read and removed. */
-        BLOCK
-    }
-
-    /** The limit of pinned bytes for one request. */
-    private static final long PINNED_BYTES_MAX = 64L << 20;
-
-    /** The maximum number of retries of one request. A script can request different events each time. */
-    private static final int ATTEMPTS_MAX = 256;
-
     private final ShardAccessor access;
 
     /** The finished load of the read that is being retried; null outside a retry. */
@@ -60,7 +45,10 @@ public final class HistoryReader {
     /** Whether a command has begun since the current retry started. */
     private boolean hasBegunCommand;
 
-    private LateMiss lateMissPolicy = LateMiss.FAIL;
+    private boolean suspendsOnLateMiss;
+
+    /** Whether the work of {@link #runWithPinnedEvents} is running. */
+    private boolean isDeliveryPlanned;
 
     /**
      * Whether a transaction has received the error of {@link #retryLoad}. Its remaining commands get the error too;
@@ -75,12 +63,20 @@ public final class HistoryReader {
         this.access = access;
     }
 
-    /** Sets how late misses are handled. Called before and after each command of a script. */
-    public void setLateMissPolicy(LateMiss action) {
-        lateMissPolicy = action;
-        // FAIL is set after each command of a script. If the script can no longer restart, that command will not run
-        // again, so its ranges are no longer needed.
-        needsPreviousRanges &= action != LateMiss.FAIL || !isTooLateToRetry();
+    /** Begins a command of a script. If the script can be suspended, a late miss throws, and it retries that command. */
+    public void beginScriptCommand(boolean canSuspend) {
+        suspendsOnLateMiss = canSuspend;
+    }
+
+    public void endScriptCommand() {
+        suspendsOnLateMiss = false;
+        // If the script can no longer restart, the command will not run again, so its ranges are no longer needed.
+        needsPreviousRanges &= !isTooLateToRetry();
+    }
+
+    /** Whether the current request is being retried after a load. */
+    public boolean isRetrying() {
+        return retryLoad != null && needsPreviousRanges;
     }
 
     /** Whether the transaction has had effects or was paused, so that it cannot be retried after a load. */
@@ -88,8 +84,14 @@ public final class HistoryReader {
         return access.transaction.hasEffects() || access.transaction.wasPaused;
     }
 
-    private boolean blocksOnMiss() {
-        return lateMissPolicy == LateMiss.BLOCK && access.transaction.hasEffects();
+    /** Decides whether the thread waits for these ranges. If so, it also waits for the command's further misses. */
+    private boolean blocksOnMiss(List<HistoryFileRange> ranges) {
+        if (!isTooLateToRetry()) {
+            return false;
+        }
+        // A retried command needs all its ranges at once, but a waiting thread only needs one slice at a time.
+        suspendsOnLateMiss = suspendsOnLateMiss && createMiss(ranges).isWithinStoreLimits();
+        return !suspendsOnLateMiss;
     }
 
     /**
@@ -171,7 +173,7 @@ public final class HistoryReader {
             return;
         }
         var _ = readHandlingMiss(() -> {
-            shard.streams().history().stage(operation, access.now());
+            shard.streams().history().stage(operation, access.now(), forecast());
             return 0;
         });
     }
@@ -200,16 +202,32 @@ public final class HistoryReader {
             work.run();
             return;
         }
-        if (!isWithinLimits(ranges, 1)) {
-            throw loadLimitError();
+        boolean blocks = blocksOnMiss(ranges);
+        HistoryMissException miss = new HistoryMissException(this, ranges, 1);
+        if (!blocks && !miss.isWithinLimits()) {
+            throw HistoryMissException.loadLimitError();
         }
-        try (HistoryLoad load = blocksOnMiss() ? loadBlocking(ranges) : startLoad(ranges, 0)) {
+        if (blocks && !miss.isWithinStoreLimits()) {
+            // Each operation waits for its own events.
+            work.run();
+            return;
+        }
+        try (HistoryLoad load = blocks ? loadBlocking(ranges) : startLoad(ranges, 0)) {
             // isPinned() means that all ranges are in the cache and protected from eviction.
             if (!load.isPinned()) {
                 throw recordMissAndCreateError(ranges);
             }
+            isDeliveryPlanned = true;
             work.run();
+        } finally {
+            isDeliveryPlanned = false;
         }
+    }
+
+    /** Returns the forecast of the dry run, if there is one. A delivery that was planned must not advance it again. */
+    private @Nullable GroupDeliveryForecast forecast() {
+        TransactionDryRun dryRun = access.transaction.dryRun;
+        return dryRun == null || isDeliveryPlanned ? null : dryRun.deliveryForecast;
     }
 
     /** Collects the ranges of the sealed events that an operation would deliver, see {@link #runWithPinnedEvents}. */
@@ -220,7 +238,7 @@ public final class HistoryReader {
         // before use.
         history.forceCacheMisses(true);
         try {
-            history.stage(operation, access.now());
+            history.stage(operation, access.now(), forecast());
         } catch (HistoryFileCacheMissException e) {
             collectedRanges.addAll(e.ranges());
         } finally {
@@ -230,11 +248,7 @@ public final class HistoryReader {
 
     /** The total size of the ranges that {@link #collectDeliveryRanges} has collected. */
     public long collectedBytes() {
-        return bytes(collectedRanges);
-    }
-
-    private static long bytes(List<HistoryFileRange> ranges) {
-        return ranges.stream().mapToLong(HistoryFileRange::length).sum();
+        return HistoryMissException.bytes(collectedRanges);
     }
 
     /**
@@ -246,7 +260,7 @@ public final class HistoryReader {
         try {
             return read.getAsLong();
         } catch (HistoryFileCacheMissException e) {
-            if (!blocksOnMiss()) {
+            if (!blocksOnMiss(e.ranges())) {
                 throw recordMissAndCreateError(e.ranges());
             }
             return readBlocking(read, e.ranges());
@@ -255,14 +269,14 @@ public final class HistoryReader {
 
     private long readBlocking(LongSupplier read, List<HistoryFileRange> missedRanges) {
         List<HistoryFileRange> ranges = new ArrayList<>(missedRanges);
-        for (int attempts = 1; isWithinLimits(ranges, attempts); attempts++) {
+        for (int attempts = 1; attempts <= HistoryMissException.ATTEMPTS_MAX; attempts++) {
             try (var _ = loadBlocking(List.copyOf(ranges))) {
                 return read.getAsLong();
             } catch (HistoryFileCacheMissException e) {
                 ranges.addAll(e.ranges());
             }
         }
-        throw loadLimitError();
+        throw HistoryMissException.loadLimitError();
     }
 
     private HistoryLoad loadBlocking(List<HistoryFileRange> ranges) {
@@ -271,18 +285,6 @@ public final class HistoryReader {
             throw load.failure();
         }
         return load;
-    }
-
-    private static boolean isWithinLimits(List<HistoryFileRange> ranges, int attempts) {
-        // A single range is exempt from the byte limit, because one event can exceed it.
-        return attempts <= ATTEMPTS_MAX && (ranges.size() <= 1 || bytes(ranges) <= PINNED_BYTES_MAX);
-    }
-
-    private static SynapException loadLimitError() {
-        return new RestrictionException(
-                ErrorCode.LIMIT_REACHED,
-                "a transaction, script, claim or DUMP can load " + (PINNED_BYTES_MAX >> 20)
-                        + " MiB of sealed events in " + ATTEMPTS_MAX + " steps; ask for less");
     }
 
     /**
@@ -299,23 +301,16 @@ public final class HistoryReader {
             retryLoad = hasReportedFailure ? previousLoad : null;
             return failure;
         }
-        List<HistoryFileRange> ranges = new ArrayList<>(missedRanges);
-        int attempts = 1;
-        if (previousLoad != null && needsPreviousRanges) {
-            ranges.addAll(previousLoad.ranges);
-            attempts += previousLoad.attempts;
-        }
-        if (!isWithinLimits(ranges, attempts)) {
-            return loadLimitError();
-        }
-        if (isTooLateToRetry() && lateMissPolicy != LateMiss.SUSPEND) {
-            // Prefetch the ranges, so that the client's retry can find them in the cache.
-            startLoad(ranges, 0).close();
-            return new SynapException(
-                    ErrorCode.HISTORY_UNAVAILABLE,
-                    "the transaction or script cannot wait for these sealed events; read them again");
-        }
-        return new HistoryMissException(this, ranges, attempts);
+        HistoryMissException miss = createMiss(missedRanges);
+        return miss.isWithinLimits() ? miss : HistoryMissException.loadLimitError();
+    }
+
+    /** Returns a miss for these ranges, and for those of earlier attempts that the retry needs again. */
+    private HistoryMissException createMiss(List<HistoryFileRange> ranges) {
+        HistoryLoad previous = needsPreviousRanges ? retryLoad : null;
+        return previous == null
+                ? new HistoryMissException(this, ranges, 1)
+                : new HistoryMissException(this, ranges, previous.attempts + 1).including(previous.ranges);
     }
 
     HistoryLoad startLoad(List<HistoryFileRange> ranges, int attempts) {

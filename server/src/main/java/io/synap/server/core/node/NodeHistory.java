@@ -53,6 +53,7 @@ public final class NodeHistory {
     private final DataNode node;
     private final RoomSealer sealer;
     private final LongAdder throttledWrites = new LongAdder();
+    private final LongAdder blockingLoads = new LongAdder();
 
     /** The bytes that lagging rooms may still append. */
     private final AtomicLong appendCreditBytes = new AtomicLong();
@@ -189,12 +190,20 @@ public final class NodeHistory {
                 : Math.max(0, readTimeoutMillis - TimeUnit.NANOSECONDS.toMillis(transaction.historyWaitNanos));
         long startNanos = System.nanoTime();
         HistoryLoad load = new HistoryLoad(Objects.requireNonNull(store), ranges, leftMillis, 0);
+        if (!load.hasEnded()) {
+            blockingLoads.increment();
+        }
         var _ = load.ended().toCompletableFuture().join();
         transaction.historyWaitNanos += System.nanoTime() - startNanos;
         if (leftMillis > 0 && load.isReading()) {
             timedOutLoad = load;
         }
         return load;
+    }
+
+    /** The number of calls of {@link #loadBlocking} that had to wait. */
+    public long blockingLoads() {
+        return blockingLoads.sum();
     }
 
     public RoomSealer sealer() {

@@ -5,6 +5,7 @@ import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.queue.PlannedMessages;
 import io.synap.engine.queue.Queue;
+import io.synap.engine.stream.GroupDeliveryForecast;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
@@ -22,6 +23,7 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the limit errors of EXEC or {@code transaction.run} before the first change, because transactions have no
@@ -69,7 +71,17 @@ public final class TransactionDryRun implements AutoCloseable {
     /** Once this many names have been changed, every command counts as dependent. */
     private static final int CHANGED_NAMES_MAX = 65_536;
 
+    /** The number of commands whose cache misses one load serves. */
+    private static final int BATCHED_MISSES_MAX = 64;
+
+    final GroupDeliveryForecast deliveryForecast = new GroupDeliveryForecast();
+
     private final ShardAccessor access;
+
+    /** The cache misses so far. They are loaded together, because each load repeats the whole transaction. */
+    private @Nullable HistoryMissException batchedMiss;
+
+    private int batchedMissCount;
 
     /**
      * The index of the first command that changes a name, keyed by the name's hash. A collision only makes a command
@@ -98,7 +110,7 @@ public final class TransactionDryRun implements AutoCloseable {
 
     /**
      * Begins the dry run. For each command in order, call {@link #recordName}, optionally {@link #dryRunCommand}, and
-     * {@link #endCommand}.
+     * {@link #endCommand}. Finally call {@link #throwIfEventsMissing}.
      */
     public TransactionDryRun(ShardAccessor access) {
         this.access = access;
@@ -198,9 +210,13 @@ public final class TransactionDryRun implements AutoCloseable {
      */
     public boolean dryRunCommand(CommandSpec command, Runnable handler) {
         long savedOvercommitBytes = access.transaction.overcommitBytes;
+        deliveryForecast.setMayFollowAck(isDependent);
         try {
             handler.run();
             return !isDependent;
+        } catch (HistoryMissException e) {
+            addToBatch(e);
+            return false;
         } catch (SynapException e) {
             // A busy shard restarts the whole transaction. A refusal aborts it only if an earlier command may have
             // changed data; otherwise the real execution returns the refusal as this command's reply and blocks later
@@ -236,6 +252,25 @@ public final class TransactionDryRun implements AutoCloseable {
                 !isDependent
                         && (isRoomDenied || ShardTransaction.blocksLaterWrites(error, command.isBlockingConsume()));
         };
+    }
+
+    private void addToBatch(HistoryMissException miss) {
+        HistoryMissException combined = batchedMiss == null ? miss : batchedMiss.including(miss.ranges);
+        if (!combined.isWithinLimits()) {
+            // The retry reports the limit for the command that exceeds it.
+            throwIfEventsMissing();
+        }
+        batchedMiss = combined;
+        if (++batchedMissCount == BATCHED_MISSES_MAX) {
+            throw combined;
+        }
+    }
+
+    /** @throws HistoryMissException if a command needs sealed events that must be loaded first */
+    public void throwIfEventsMissing() {
+        if (batchedMiss != null) {
+            throw batchedMiss;
+        }
     }
 
     /** Ends the current command. */

@@ -60,6 +60,7 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
             lines.put("sealed_disk_bytes", stats.diskBytes());
             lines.put("sealed_unwritten_bytes", stats.unwrittenBytes());
             lines.put("sealed_cache_bytes", stats.cacheBytes());
+            lines.put("sealed_blocking_loads", node.history().blockingLoads());
             lines.put("sealed_unavailable_files", stats.unavailableFiles());
             lines.put("sealed_disk_full", isDiskFull() ? 1 : 0);
         }

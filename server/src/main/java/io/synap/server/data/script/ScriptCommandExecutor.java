@@ -12,7 +12,6 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.HistoryMissException;
-import io.synap.server.core.node.HistoryReader.LateMiss;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.transport.resp.CrossSlotCheck;
@@ -220,7 +219,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         boolean canSuspend = control.canSuspendInCommand(access.transaction().allowsSuspension());
         // A late miss is a cache miss when the script can no longer be restarted. The script then yields if it can, and
         // otherwise blocks.
-        access.historyReader().setLateMissPolicy(canSuspend ? LateMiss.SUSPEND : LateMiss.BLOCK);
+        access.historyReader().beginScriptCommand(canSuspend);
         try {
             return loop.atomicExecutor().executeAndCaptureReply(caller(), command, arguments, resp3);
         } catch (HistoryMissException e) {
@@ -231,7 +230,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             pendingMiss = e;
             return POSTPONED;
         } finally {
-            access.historyReader().setLateMissPolicy(LateMiss.FAIL);
+            access.historyReader().endScriptCommand();
             control.setInCommand(false);
             database = client.database();
             client.selectDatabase(clientDatabase);

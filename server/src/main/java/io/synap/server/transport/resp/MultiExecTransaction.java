@@ -217,7 +217,8 @@ public final class MultiExecTransaction {
             if (watch != null && watch.hasChanged(access)) {
                 call.reply().nullArray();
             } else {
-                if (needsDryRun) {
+                // After a cache miss, the dry run finds the misses of the other commands together.
+                if (needsDryRun || access.historyReader().isRetrying()) {
                     dryRunAll(call);
                 }
                 executeAll(call);
@@ -251,6 +252,7 @@ public final class MultiExecTransaction {
                     call.loop().atomicExecutor().checkInDryRun(call.caller(), arguments, dryRun);
                 }
             }
+            dryRun.throwIfEventsMissing();
         } finally {
             call.caller().client().selectDatabase(database);
             call.access().selectDatabase(database);

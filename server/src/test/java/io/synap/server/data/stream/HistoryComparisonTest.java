@@ -6,14 +6,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestSeed;
+import io.synap.server.transport.mcp.McpClient;
 import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +46,9 @@ class HistoryComparisonTest {
             UncachedHistoryServer.awaitSealed(server.node());
             for (int i = 0; i < COMMANDS; i++) {
                 compare(server, random.nextInt(4) == 0 ? request() : command());
+                if (i % 2 == 0) {
+                    compare(server, atomicSteps());
+                }
             }
             assertThat(server.store().stats().cacheMisses()).isGreaterThan(COMMANDS / 10);
         }
@@ -69,8 +75,13 @@ class HistoryComparisonTest {
     private static String reply(UncachedHistoryServer server, String command, String prefix) throws IOException {
         String named = command.replace("@", prefix);
         Object reply = null;
-        if (named.contains(" /")) {
+        if (named.startsWith("room_")) {
+            reply = callTool(server, named.split(" ", -1));
+        } else if (named.contains(" /")) {
             JsonNode body = server.ask(named);
+            assertThat(!named.contains("/transactions") || body.findValue("results") != null)
+                    .as("%s", body.get("code"))
+                    .isTrue();
             reply = body.path("http_status").asInt() < 400
                     ? ((ObjectNode) body).without("request_id")
                     : body.get("code");
@@ -83,6 +94,17 @@ class HistoryComparisonTest {
                 .as("%s: %s", command, reply)
                 .isFalse();
         return String.valueOf(reply).replace(prefix, "@");
+    }
+
+    /** Calls an MCP tool. The words are its name, a room and an offset. */
+    private static String callTool(UncachedHistoryServer server, String[] words) {
+        Map<String, Object> arguments = words[0].equals("room_read")
+                ? Map.of("room", words[1], "from", words[2])
+                : Map.of("room", words[1], "event_offset", Long.valueOf(words[2]));
+        JsonNode reply = McpClient.at(server.server.httpPort())
+                .ask("tools/call", Map.of("name", words[0], "arguments", arguments));
+        assertThat(reply.findValuesAsText("text")).isNotEmpty();
+        return reply.findValuesAsText("text").toString().replaceAll("T[0-9:.]+Z", "");
     }
 
     private String append() {
@@ -122,11 +144,50 @@ class HistoryComparisonTest {
         };
     }
 
+    /** Commands that depend on each other, as a transaction on either transport, a script, or a script in MULTI. */
+    private String atomicSteps() {
+        List<String> steps = Stream.generate(this::dependentCommands)
+                .limit(1 + random.nextInt(3))
+                .flatMap(commands -> Stream.of(commands.split(";", -1)))
+                .toList();
+        String script = "EVAL return{" + joinCalls(steps, "redis.call(unpack{%s})") + "} 0";
+        return switch (random.nextInt(5)) {
+            case 0 -> script;
+            case 1 -> "MULTI;" + script + ";EXEC";
+            case 2 ->
+                "POST /transactions {'commands':["
+                        + joinCalls(steps, "{'command':'redis.call','payload':{'args':[%s]}}") + "]}";
+            default -> "MULTI;" + String.join(";", steps) + ";EXEC";
+        };
+    }
+
+    private static String joinCalls(List<String> commands, String format) {
+        return commands.stream()
+                .map(command -> format.formatted("'" + command.replace(" ", "','") + "'"))
+                .collect(Collectors.joining(","));
+    }
+
+    private String dependentCommands() {
+        String room = room();
+        String read = "XREADGROUP GROUP g c0 COUNT " + count() + " STREAMS ";
+        String range = " " + id() + " + COUNT " + count();
+        return switch (random.nextInt(10)) {
+            case 0 -> "XACK " + room + " g " + ids(100) + ";" + read + room + pick(" >", " 0");
+            case 1 -> read + room + " >;" + read + "@0 @1 > >";
+            case 2 -> "XGROUP SETID " + room + " g " + id() + ";" + read + room + " >";
+            case 3 -> "RENAME " + room + " @2;XRANGE @2" + range + ";RENAME @2 " + room;
+            case 4 -> "COPY " + room + " @2;" + read + "@2 >;DEL @2";
+            case 5 -> "XCLAIM " + room + " g c0 0 " + ids(20) + " FORCE JUSTID;" + read + room + " 0";
+            case 6 -> "XRANGE @0" + range + ";XRANGE @1" + range;
+            default -> command().replaceAll("MULTI;|;EXEC| BLOCK 1", "");
+        };
+    }
+
     private String request() {
         String room = " /streams/" + room();
         String receipts =
                 IntStream.range(0, 100).mapToObj(_ -> "'" + offset() + "'").collect(Collectors.joining(","));
-        return switch (random.nextInt(9)) {
+        return switch (random.nextInt(10)) {
             case 0 -> "GET" + room + "/events?from=" + offset() + "&limit=" + count() + pick("", "&wait_ms=1");
             case 1 -> "GET" + room + "/events?from=" + offset() + "&limit=" + count() + "&reverse=true";
             case 2 -> "GET" + room + "/events/" + offset();
@@ -137,6 +198,7 @@ class HistoryComparisonTest {
             case 7 ->
                 "POST /command {'command':'stream.redrive','payload':{'room':'" + room() + "','group':'h','offsets':["
                         + receipts.replace("'", "") + "]}}";
+            case 8 -> pick("room_read ", "room_get_event ") + room() + " " + offset();
             default ->
                 "POST /command {'command':'redis.call','payload':{'args':['XRANGE','" + room() + "','" + id()
                         + "','+','COUNT','" + count() + "']}}";

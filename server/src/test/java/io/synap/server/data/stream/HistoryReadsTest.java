@@ -68,10 +68,17 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void xrangeOfOnDiskStreamRenamedInSameTransactionFailsInsteadOfWaitingForDisk() throws IOException {
+    void transactionReadsAnOnDiskStreamThatItHasRenamed() throws IOException {
+        assertThat(exec("RENAME r s", "XRANGE s - +", "DEL s")).isEqualTo(List.of("OK", entries(0, EVENTS), 1L));
+    }
+
+    @Test
+    void failedDiskReadAfterRenameStopsTheLaterWrites() throws IOException {
         try (var _ = server.stall()) {
+            server.store()
+                    .setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
             assertThat(exec("RENAME r s", "XRANGE s - +", "DEL s").subList(1, 3))
-                    .allMatch(reply -> error(reply).contains("cannot wait"));
+                    .allMatch(reply -> error(reply).startsWith("HISTORYUNREADABLE"));
         }
         assertThat(server.call("XRANGE s - +")).isEqualTo(entries(0, EVENTS));
     }

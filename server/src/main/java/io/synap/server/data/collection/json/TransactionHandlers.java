@@ -352,15 +352,16 @@ final class TransactionHandlers {
 
     /**
      * Simulates the commands if one that follows the first write could be refused, so that the transaction fails before
-     * it changes anything.
+     * it changes anything. After a cache miss, it also finds the misses of the other commands together.
      *
      * @throws SynapException see {@link TransactionDryRun#dryRunCommand}
      */
     private void dryRunIfNeeded(CommandCall call, List<PlannedStep> planned) {
-        if (planned.stream()
-                .dropWhile(plannedStep -> !TransactionDryRun.mayWriteOrPublish(plannedStep.effective()))
-                .skip(1)
-                .noneMatch(this::needsDryRun)) {
+        if (!accessor.historyReader().isRetrying()
+                && planned.stream()
+                        .dropWhile(plannedStep -> !TransactionDryRun.mayWriteOrPublish(plannedStep.effective()))
+                        .skip(1)
+                        .noneMatch(this::needsDryRun)) {
             return;
         }
         JsonResultEncoder results = new JsonResultEncoder(256);
@@ -381,6 +382,7 @@ final class TransactionHandlers {
                 }
                 dryRun.endCommand(spec);
             }
+            dryRun.throwIfEventsMissing();
         }
     }
 
