@@ -104,11 +104,7 @@ final class IncidentDetector {
         for (SignalChange change : changes) {
             if (change.kind == Kind.SILENCE && change.startsIncident && seeksCause) {
                 change.startsIncident = isCorroborated(change, changes);
-            } else if (!change.startsIncident
-                    && !baseline.healthyRun.isEmpty()
-                    && peers.resolve(change, List.of())
-                            .filter(PeerResolver.Peer::isDown)
-                            .isPresent()) {
+            } else if (!change.startsIncident && peers.callsMissingService(change)) {
                 // One failed call is enough if the log of its peer is missing.
                 change.startsIncident = true;
                 change.isBackground = false;

@@ -49,6 +49,27 @@ final class PeerResolver {
 
     private record Candidate(Peer peer, double points) {}
 
+    /** What the text of a failed call says, whichever service is assessed. */
+    private static final class CallText {
+        final String message;
+        final String record;
+        final List<String> ports;
+        final boolean namesDataStore;
+        final boolean isRemoteCall;
+        final boolean isTimeout;
+        final boolean isAnswered;
+
+        CallText(SignalChange call) {
+            message = call.series.text();
+            record = call.evidence() + "\n" + message;
+            ports = portsIn(record).toList();
+            namesDataStore = DATA_STORE.matcher(message).find();
+            isRemoteCall = REMOTE_CALL.matcher(message).find();
+            isTimeout = TIMEOUT.matcher(message).find();
+            isAnswered = ANSWERED.matcher(message).find();
+        }
+    }
+
     private final ChangeBaseline baseline;
     private final Map<String, Service> examined = new TreeMap<>();
     private final List<Address> addresses = new ArrayList<>();
@@ -85,6 +106,12 @@ final class PeerResolver {
         return PORT.matcher(text).results().map(port -> port.group(1));
     }
 
+    /** Whether the call went to a service that logs only in the healthy run. */
+    boolean callsMissingService(SignalChange call) {
+        return addresses.size() > examined.size()
+                && resolve(call, List.of()).filter(Peer::isDown).isPresent();
+    }
+
     /** @param changes all changes of the call's incident */
     Optional<Peer> resolve(SignalChange call, List<SignalChange> changes) {
         boolean isLookupFailure = call.isFailureMessage()
@@ -92,9 +119,10 @@ final class PeerResolver {
         if (call.role != CausalRole.FAILED_CALL && call.role != CausalRole.RELAYED_FAILURE && !isLookupFailure) {
             return Optional.empty();
         }
+        CallText text = new CallText(call);
         List<Candidate> candidates = addresses.stream()
                 .filter(address -> !address.service.equals(call.service.name))
-                .map(address -> assess(address, call, changes))
+                .map(address -> assess(address, call, text, changes))
                 .filter(candidate -> candidate.points >= POINTS_MIN)
                 .sorted(Comparator.comparingDouble(candidate -> -candidate.points))
                 .toList();
@@ -111,19 +139,17 @@ final class PeerResolver {
                                 .anyMatch(other -> other.startsIncident && other.service.name.equals(peer.name)));
     }
 
-    private Candidate assess(Address address, SignalChange call, List<SignalChange> changes) {
-        String message = call.series.text();
-        String record = call.evidence() + "\n" + message;
-        List<String> ports = portsIn(record).toList();
+    private Candidate assess(Address address, SignalChange call, CallText text, List<SignalChange> changes) {
+        List<String> ports = text.ports;
         boolean hasPort = ports.stream().anyMatch(address.ports::contains);
         boolean canBeMeant = call.role == CausalRole.FAILED_CALL
-                && !DATA_STORE.matcher(message).find()
+                && !text.namesDataStore
                 && (hasPort || ports.isEmpty() || address.ports.isEmpty());
         double points = (hasPort ? PORT_POINTS : 0)
                 + Math.max(
-                        mentionPoints(address.name, record, NAME_POINTS),
-                        canBeMeant && REMOTE_CALL.matcher(message).find()
-                                ? mentionPoints(address.stem, message, STEM_POINTS)
+                        mentionPoints(address.name, text.record, NAME_POINTS),
+                        canBeMeant && text.isRemoteCall
+                                ? mentionPoints(address.stem, text.message, STEM_POINTS)
                                 : 0);
         List<SignalChange> own = changes.stream()
                 .filter(other -> other.service.name.equals(address.service))
@@ -133,13 +159,13 @@ final class PeerResolver {
                 own.stream().anyMatch(other -> other.role == CausalRole.SILENT_SERVICE && other.overlaps(call));
         // An idle service is silent too. Without a mention, only a server's silence before a timeout counts.
         boolean hangs = ports.isEmpty()
-                && TIMEOUT.matcher(message).find()
+                && text.isTimeout
                 && own.stream()
                         .anyMatch(other ->
                                 other.isSilentServer() && other.fromMillis <= call.fromMillis && other.overlaps(call));
         if (points > 0
                 ? isGone || isSilent
-                : canBeMeant && (isGone || hangs) && !ANSWERED.matcher(message).find()) {
+                : canBeMeant && (isGone || hangs) && !text.isAnswered) {
             // A service that is down beats one whose stem merely occurs in the message.
             points += DOWN_POINTS + QUIET_POINTS;
         } else if (points > 0 && isQuiet(address.service)) {
