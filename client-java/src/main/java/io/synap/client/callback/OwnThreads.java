@@ -1,7 +1,7 @@
 package io.synap.client.callback;
 
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
@@ -43,7 +43,9 @@ public final class OwnThreads {
             return Executors.newCachedThreadPool(threads);
         }
         try {
-            return (ExecutorService) Executors.class.getMethod("newThreadPerTaskExecutor", ThreadFactory.class).invoke(null, threads);
+            return (ExecutorService) Executors.class
+                    .getMethod("newThreadPerTaskExecutor", ThreadFactory.class)
+                    .invoke(null, threads);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("Java " + Runtime.version() + " has no thread-per-task executor", e);
         }

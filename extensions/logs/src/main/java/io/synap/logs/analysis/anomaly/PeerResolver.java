@@ -148,9 +148,7 @@ final class PeerResolver {
         double points = (hasPort ? PORT_POINTS : 0)
                 + Math.max(
                         mentionPoints(address.name, text.record, NAME_POINTS),
-                        canBeMeant && text.isRemoteCall
-                                ? mentionPoints(address.stem, text.message, STEM_POINTS)
-                                : 0);
+                        canBeMeant && text.isRemoteCall ? mentionPoints(address.stem, text.message, STEM_POINTS) : 0);
         List<SignalChange> own = changes.stream()
                 .filter(other -> other.service.name.equals(address.service))
                 .toList();
@@ -163,9 +161,7 @@ final class PeerResolver {
                 && own.stream()
                         .anyMatch(other ->
                                 other.isSilentServer() && other.fromMillis <= call.fromMillis && other.overlaps(call));
-        if (points > 0
-                ? isGone || isSilent
-                : canBeMeant && (isGone || hangs) && !text.isAnswered) {
+        if (points > 0 ? isGone || isSilent : canBeMeant && (isGone || hangs) && !text.isAnswered) {
             // A service that is down beats one whose stem merely occurs in the message.
             points += DOWN_POINTS + QUIET_POINTS;
         } else if (points > 0 && isQuiet(address.service)) {
