@@ -137,8 +137,9 @@ class TopicsAcrossGroupsTest {
     }
 
     private static JsonNode publishNumbered(int group, int number, String fields) {
-        String request = "{'session':'%032x','number':%d,'command':'topic.publish','payload':{'topic':'wider',%s}}";
-        JsonNode reply = cluster.ok(group, "POST", "/command", request.formatted(7, number, fields));
+        String request = "{'session':'%032x','number':%d,'command':'topic.publish','payload':{'topic':'wider',%s}}"
+                .formatted(7, number, fields);
+        JsonNode reply = cluster.ok(group, "POST", "/command", request);
         assertThat(reply.toString()).contains("partition_id");
         return reply.get("payload");
     }
