@@ -1,5 +1,6 @@
 package io.synap.logs.analysis.anomaly;
 
+import java.time.Instant;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.classify.PatternClassifier;
 import io.synap.logs.analysis.signal.LoggedException;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
 /**
  * Detects anomalies in log records: feed records to {@link #add}, then request the result. It runs the new-pattern,
  * rate, session, value and incident detectors and merges their findings. A pattern is a message template. Uses a few MB
- * for a typical log and at most about 50 MB. Record order does not matter unless a limit is reached. Confined to one
+ * for a typical log and at most about 100 MB. Record order does not matter unless a limit is reached. Confined to one
  * thread.
  */
 public final class AnomalyDetector {
@@ -249,6 +250,8 @@ public final class AnomalyDetector {
         OptionalLong secondRun =
                 causesOnly && healthyRun.isEmpty() ? signals.secondRunStartMillis() : OptionalLong.empty();
         if (secondRun.isPresent()) {
+            limitsReached.add("All logs pause for a long time before " + Instant.ofEpochMilli(secondRun.getAsLong())
+                    + ". They were compared as two runs, but the pause can be an outage.");
             // Rates across the pause would be meaningless, so the second run is compared with the first.
             firstRun = signals.slice(Long.MIN_VALUE, secondRun.getAsLong());
             ChangeBaseline comparison = new ChangeBaseline(
