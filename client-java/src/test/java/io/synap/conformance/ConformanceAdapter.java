@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * Executes the requests of the conformance suite, each on its own thread. With the argument {@code blocking}, a cancel
  * interrupts that thread; otherwise it cancels the future. Thread-safe.
  */
-@SuppressWarnings("UnnamedVariable") // the suite compiles it with JDK 17
+@SuppressWarnings("FutureReturnValueIgnored") // the suite compiles it with JDK 17, which has no unnamed variables
 public final class ConformanceAdapter {
     private static final ObjectMapper JSON = new ObjectMapper(
             JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build());
@@ -271,7 +271,7 @@ public final class ConformanceAdapter {
             Runnable cancel = blocking
                     ? Thread.currentThread()::interrupt
                     : () -> stage.toCompletableFuture().cancel(false);
-            var unused = cancelOf(request.path("id").asInt()).thenRun(cancel);
+            cancelOf(request.path("id").asInt()).thenRun(cancel);
         }
         return blocking ? Caller.await(stage) : stage.toCompletableFuture().join();
     }
@@ -300,7 +300,7 @@ public final class ConformanceAdapter {
             String value = text.apply(item);
             write(value == null ? event(id).put("gap", true) : event(id).put("value", value));
         });
-        var unused = listening.ended().whenComplete((done, failure) -> {
+        listening.ended().whenComplete((done, failure) -> {
             if (failure != null) {
                 write(event(id).put("error", code(failure)));
             }

@@ -1,6 +1,5 @@
 package io.synap.logs.analysis.anomaly;
 
-import java.time.Instant;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.classify.PatternClassifier;
 import io.synap.logs.analysis.signal.LoggedException;
@@ -9,6 +8,7 @@ import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.query.records.FilteredLogScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;

@@ -61,6 +61,12 @@ class CauseRankingTest {
             logs.every("web", start, start + END, 5, "ERROR the coupon is unknown");
         }
         assertThat(causes()).isEmpty();
+        assertThat(ServiceLogs.detector(Map.of(), logs.lines())
+                        .findCauses(_ -> true)
+                        .limitsReached())
+                .singleElement()
+                .asString()
+                .contains("the pause can be an outage");
 
         logs.add("web", 3600, "ERROR the ledger does not balance");
         assertThat(causes()).containsExactly("new_pattern web");

@@ -67,7 +67,7 @@ final class ServiceLogs {
         return detector(healthy.lines(), lines()).findCauses(_ -> true).findings();
     }
 
-    private Map<String, List<String>> lines() {
+    Map<String, List<String>> lines() {
         Map<String, List<String>> lines = new TreeMap<>();
         files.forEach((name, entries) ->
                 lines.put(name, entries.stream().sorted().flatMap(String::lines).toList()));
