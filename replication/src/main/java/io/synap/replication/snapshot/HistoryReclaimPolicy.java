@@ -45,7 +45,10 @@ final class HistoryReclaimPolicy {
         boolean mustTrimLog =
                 logBytes > Math.max(snapshotBytes, historyFiles.spareDiskBytes()) && historyFiles.isInUse();
         long reclaimableBytes = historyFiles.reclaimableBytes();
-        boolean urgent = mustTrimLog || historyFiles.isFull() || reclaimableBytes > historyFiles.spareDiskBytes();
+        boolean urgent = mustTrimLog
+                || historyFiles.isFull()
+                || !historyFiles.hasSpareInodes()
+                || reclaimableBytes > historyFiles.spareDiskBytes();
         long pauseNanosMin = (urgent ? URGENT_PAUSE_NANOS : PAUSE_NANOS) + snapshotBytes * PAUSE_NANOS_PER_BYTE;
         if ((reclaimableBytes == 0 && !mustTrimLog) || pauseNanos < pauseNanosMin) {
             return false;

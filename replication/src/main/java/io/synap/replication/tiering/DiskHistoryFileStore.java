@@ -63,6 +63,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** The disk space that is assumed for the next reseal: the usual maximum size of a file. */
     private static final long RESEAL_BYTES = 4L << 20;
 
+    /** By default, ext4 has an inode for each 16 KiB. Half of them are left to the log, snapshots and other files. */
+    private static final long DISK_BYTES_PER_FILE = 32 << 10;
+
     private static final long STALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long POLL_MILLIS = 100;
     private static final int LOGGED_FILES_MAX = 10;
@@ -229,6 +232,12 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Whether more history files may be created: the disk has spare space, and the last write has not failed. */
     public boolean hasDiskSpace() {
         return spareDiskBytes() > 0 && !table.isFailing();
+    }
+
+    /** Whether small files may be added. Java cannot count inodes, so they are estimated from the size of the disk. */
+    public boolean hasSpareInodes() {
+        long totalBytes = flusher.totalBytes();
+        return totalBytes == 0 || table.size() < totalBytes / DISK_BYTES_PER_FILE;
     }
 
     /** Reports whether other members' full disks have stopped history from growing. This store then cleans up too. */

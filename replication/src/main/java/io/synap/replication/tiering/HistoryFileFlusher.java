@@ -51,6 +51,7 @@ final class HistoryFileFlusher {
     private final AtomicBoolean started = new AtomicBoolean();
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private volatile long freeBytes = Long.MAX_VALUE;
+    private volatile long totalBytes;
 
     // Owned by the first thread.
     /** The files that the daily checksum scan has yet to verify. */
@@ -94,6 +95,11 @@ final class HistoryFileFlusher {
                 threads.add(builder.start(() -> run(this::writeUnlessFailing)));
             }
         }
+    }
+
+    /** The size of the disk; 0 while it is unknown. */
+    long totalBytes() {
+        return totalBytes;
     }
 
     long freeBytes() {
@@ -249,6 +255,7 @@ final class HistoryFileFlusher {
     private void measureDisk() {
         try {
             freeBytes = folder.freeBytes();
+            totalBytes = folder.totalBytes();
         } catch (IOException e) {
             LOG.debug("the free space of {} is not known", folder.path(), e);
         }

@@ -465,6 +465,11 @@ final class HistoryFileTable {
         return unreadable.stream().map(state -> state.id).toList();
     }
 
+    /** The number of files, including those that wait to be written or deleted. */
+    synchronized int size() {
+        return states.size();
+    }
+
     synchronized HistoryFileStoreStats stats() {
         return new HistoryFileStoreStats(
                 fileCount,

@@ -147,6 +147,10 @@ public final class HistoryFolder {
         return files.freeBytes(files.exists(folder) ? folder : directory);
     }
 
+    long totalBytes() throws IOException {
+        return files.totalBytes(files.exists(folder) ? folder : directory);
+    }
+
     private List<String> names() throws IOException {
         return files.exists(folder) ? files.list(folder) : List.of();
     }

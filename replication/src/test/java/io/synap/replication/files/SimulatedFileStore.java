@@ -39,6 +39,7 @@ public final class SimulatedFileStore implements FileStore {
 
     // Faults.
     private long freeBytes = Long.MAX_VALUE;
+    private long totalBytes;
     private Predicate<Path> failingSyncs = path -> false;
     private Predicate<Path> fullFiles = path -> false;
     private Predicate<Path> lastingFiles = path -> false;
@@ -198,6 +199,16 @@ public final class SimulatedFileStore implements FileStore {
     public synchronized SimulatedFileStore journalingNames() {
         journalsNames = true;
         return this;
+    }
+
+    @Override
+    public synchronized long totalBytes(Path directory) {
+        return totalBytes;
+    }
+
+    /** Sets the reported size of the disk, which does not limit writes. */
+    public synchronized void setTotalBytes(long bytes) {
+        totalBytes = bytes;
     }
 
     /** After this many more bytes, the disk is full. */

@@ -214,6 +214,25 @@ class HistoryDurabilityTest {
     }
 
     @Test
+    void diskSizeLimitsTheFileCountUntilEarlySnapshotsDeleteReleasedFiles() throws IOException {
+        files.setTotalBytes(64 << 10);
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.settle();
+            assertThat(node.historyFiles.hasSpareInodes()).isTrue();
+
+            node.appendRun();
+            assertThat(node.historyFiles.hasSpareInodes()).isFalse();
+            node.settle();
+            node.trimTo(1);
+            assertThat(node.historyFiles.hasSpareInodes()).isFalse();
+
+            node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
+            assertThat(node.historyFiles.hasSpareInodes()).isTrue();
+        }
+    }
+
+    @Test
     void fullTieredStorageDiskLosesNoStreamEvents() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         try (HistoryNode node = new HistoryNode(files, 1)) {

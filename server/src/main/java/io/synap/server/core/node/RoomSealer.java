@@ -144,7 +144,8 @@ public final class RoomSealer {
         return files < FILES_MAX
                 && bytes > memory / SMALL_ROOMS_MEMORY_DIVISOR
                 && (bytes > memory / SMALL_ROOMS_CACHE_DIVISOR
-                        || bytes > node.engine().evictableBytes(node.budget().effectivePolicy()));
+                        || bytes > node.engine().evictableBytes(node.budget().effectivePolicy()))
+                && Objects.requireNonNull(history.store()).hasSpareInodes();
     }
 
     private ShardHistory historyOf(int index) {
