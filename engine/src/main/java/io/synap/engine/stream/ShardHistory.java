@@ -133,12 +133,9 @@ public final class ShardHistory {
         return fileTable.candidates.largest();
     }
 
-    /**
-     * Estimates the size of {@link #largestSealable}, which is below {@link #FILE_BYTES_MIN} unless it fills a regular
-     * file. Thread-safe.
-     */
-    public long largestSealableBytes() {
-        return fileTable.candidates.largestBytes();
+    /** Returns the size class of {@link #largestSealable}, by which shards are compared. Thread-safe. */
+    public long highestSizeClass() {
+        return fileTable.candidates.highestSizeClass();
     }
 
     /** Estimates the memory that sealing all rooms would free. Thread-safe. */

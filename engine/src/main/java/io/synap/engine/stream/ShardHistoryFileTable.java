@@ -34,7 +34,8 @@ final class ShardHistoryFileTable {
     final SealedCauseIndex<StreamRoom> causes = new SealedCauseIndex<>(room -> room.database() == 0);
 
     /** The rooms that may need a seal or reseal. */
-    final SealCandidates<StreamRoom> candidates = new SealCandidates<>(this::sealableBytes, this::isAboveLimit);
+    final SealCandidates<StreamRoom> candidates =
+            new SealCandidates<>(this::sealableBytes, RoomSealExecutor::fillsRegularFile, this::isAboveLimit);
 
     final SingleWriterCounter fileCount = new SingleWriterCounter();
     final SingleWriterCounter events = new SingleWriterCounter();
@@ -71,11 +72,7 @@ final class ShardHistoryFileTable {
 
     private long sealableBytes(StreamRoom room) {
         long unsealed = room.unsealedBytes();
-        if (unsealed < ShardHistory.SMALL_FILE_BYTES_MIN || memoryBytes(room) == 0) {
-            return 0;
-        }
-        // A room that fills a regular file ranks above all others, however large their last event is.
-        return RoomSealExecutor.fillsRegularFile(room) ? unsealed : Math.min(unsealed, ShardHistory.FILE_BYTES_MIN - 1);
+        return unsealed < ShardHistory.SMALL_FILE_BYTES_MIN || memoryBytes(room) == 0 ? 0 : unsealed;
     }
 
     private boolean isAboveLimit(StreamRoom room) {

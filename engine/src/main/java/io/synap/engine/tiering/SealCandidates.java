@@ -20,10 +20,14 @@ import org.jspecify.annotations.Nullable;
  * are listed.
  */
 public final class SealCandidates<R> {
+    /** Added to the size class of a room that fills a regular file, so that it ranks above all others. */
+    public static final long REGULAR_FILE_CLASS = 1L << 62;
+
     /** A size class keeps this many leading bits of a size, so few appends move a room to another class. */
     private static final int SIZE_CLASS_BITS = 5;
 
     private final ToLongFunction<R> sealableBytes;
+    private final Predicate<R> fillsRegularFile;
     private final Predicate<R> isAboveLimit;
     private final Map<R, Long> sizeClasses = new HashMap<>();
     private final NavigableMap<Long, SequencedSet<R>> bySizeClass = new TreeMap<>();
@@ -34,12 +38,13 @@ public final class SealCandidates<R> {
     private Runnable onDue = () -> {};
     private Runnable onSealableChange = () -> {};
     private volatile boolean isDue;
-    private volatile long largestBytes;
+    private volatile long highestSizeClass;
     private volatile boolean hasResealable;
 
     /** @param sealableBytes the size by which a room is ranked; 0 if it cannot be sealed */
-    public SealCandidates(ToLongFunction<R> sealableBytes, Predicate<R> isAboveLimit) {
+    public SealCandidates(ToLongFunction<R> sealableBytes, Predicate<R> fillsRegularFile, Predicate<R> isAboveLimit) {
         this.sealableBytes = sealableBytes;
+        this.fillsRegularFile = fillsRegularFile;
         this.isAboveLimit = isAboveLimit;
     }
 
@@ -56,18 +61,18 @@ public final class SealCandidates<R> {
 
     private void updateLargest() {
         boolean hadSealable = hasSealable();
-        largestBytes = bySizeClass.isEmpty() ? 0 : bySizeClass.lastKey();
+        highestSizeClass = bySizeClass.isEmpty() ? 0 : bySizeClass.lastKey();
         if (hadSealable != hasSealable()) {
             onSealableChange.run();
         }
     }
 
-    /** The size class of the largest room; 0 if there is none. */
-    public long largestBytes() {
-        return largestBytes;
+    /** The highest size class of a room; 0 if there is none. */
+    public long highestSizeClass() {
+        return highestSizeClass;
     }
 
-    /** The sum of the size classes of all rooms. */
+    /** The sum of the rounded sizes of all rooms. */
     public long totalBytes() {
         return totalBytes.get();
     }
@@ -78,7 +83,7 @@ public final class SealCandidates<R> {
     }
 
     public boolean hasSealable() {
-        return largestBytes != 0;
+        return highestSizeClass != 0;
     }
 
     public boolean hasResealable() {
@@ -98,7 +103,8 @@ public final class SealCandidates<R> {
     private long sizeClassOf(R room) {
         long bytes = sealableBytes.applyAsLong(room);
         int droppedBits = Math.max(0, Long.SIZE - Long.numberOfLeadingZeros(bytes) - SIZE_CLASS_BITS);
-        return bytes >> droppedBits << droppedBits;
+        long rounded = bytes >> droppedBits << droppedBits;
+        return bytes != 0 && fillsRegularFile.test(room) ? REGULAR_FILE_CLASS + rounded : rounded;
     }
 
     /** Moves a room to a size class, or removes it for the class 0. */
@@ -114,7 +120,7 @@ public final class SealCandidates<R> {
             sizeClasses.put(room, sizeClass);
             bySizeClass.computeIfAbsent(sizeClass, _ -> new LinkedHashSet<>()).add(room);
         }
-        totalBytes.add(sizeClass - previous);
+        totalBytes.add((sizeClass & ~REGULAR_FILE_CLASS) - (previous & ~REGULAR_FILE_CLASS));
         updateLargest();
     }
 
@@ -136,7 +142,7 @@ public final class SealCandidates<R> {
         while (hasSealable()) {
             R room = bySizeClass.lastEntry().getValue().getFirst();
             long sizeClass = sizeClassOf(room);
-            if (sizeClass == largestBytes) {
+            if (sizeClass == highestSizeClass) {
                 return room;
             }
             classify(room, sizeClass);

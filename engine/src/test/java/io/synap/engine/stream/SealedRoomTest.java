@@ -7,6 +7,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.stream.RoomEngineFixture.Seen;
+import io.synap.engine.tiering.SealCandidates;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
@@ -182,6 +183,18 @@ final class SealedRoomTest {
         assertThat(room().unsealedBytes()).isZero();
         assertThat(history.sealableBytes()).isZero();
         assertThat(sealed.events("r")).hasSize(10);
+    }
+
+    @Test
+    void onlyEventOfARoomCountsAsSealableWithItsWholeSize() {
+        history.setDefaultMemoryBytes(_ -> 1);
+        rooms.add("r", "1-0", "data", "x".repeat(1 << 20));
+        assertThat(history.sealableBytes()).isEqualTo(1L << 20);
+        assertThat(history.highestSizeClass()).isLessThan(SealCandidates.REGULAR_FILE_CLASS);
+
+        rooms.add("r", "2-0", "data", "x".repeat(1 << 20));
+        assertThat(history.sealableBytes()).isEqualTo(2L << 20);
+        assertThat(history.highestSizeClass()).isGreaterThan(SealCandidates.REGULAR_FILE_CLASS);
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.tiering.SealCandidates;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.EncodedOperation;
@@ -80,7 +81,7 @@ public final class RoomSealer {
     boolean hasCandidate(long shards) {
         int index = shardWithLargestRoom(shards);
         return index >= 0
-                && (historyOf(index).largestSealableBytes() >= ShardHistory.FILE_BYTES_MIN || allowsSmallFiles());
+                && (historyOf(index).highestSizeClass() >= SealCandidates.REGULAR_FILE_CLASS || allowsSmallFiles());
     }
 
     /**
@@ -117,13 +118,13 @@ public final class RoomSealer {
     /** Returns -1 if none of these shards is served and has a sealable room. */
     private int shardWithLargestRoom(long shards) {
         int largest = -1;
-        long largestBytes = 0;
+        long highestSizeClass = 0;
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             int index = Long.numberOfTrailingZeros(remaining);
-            long bytes = historyOf(index).largestSealableBytes();
-            if (bytes > largestBytes && node.shard(index).isServed()) {
+            long sizeClass = historyOf(index).highestSizeClass();
+            if (sizeClass > highestSizeClass && node.shard(index).isServed()) {
                 largest = index;
-                largestBytes = bytes;
+                highestSizeClass = sizeClass;
             }
         }
         return largest;

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +106,23 @@ class HistorySettingTest {
         try (HistoryServer server = new HistoryServer(data)) {
             for (int room = 0; room < rooms; room++) {
                 server.assertHas("r" + room, 0, 6);
+            }
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void roomsWithOneHugeEventEachExceedTheMemory() throws IOException {
+        String value = "x".repeat(4 << 20);
+        try (HistoryServer server =
+                new HistoryServer(data, "memory.max=16mb", "persistence.history.room_memory_bytes=1mb")) {
+            for (int room = 0; room < 6; room++) {
+                assertThat(server.redis.call("XADD", "r" + room, "1-1", "v", value))
+                        .isEqualTo("1-1");
+            }
+            for (int room = 0; room < 6; room++) {
+                String reply = String.valueOf(server.redis.call("XRANGE", "r" + room, "-", "+"));
+                assertThat(reply.contains(value)).as("%.200s", reply).isTrue();
             }
         }
     }
