@@ -1,12 +1,15 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.process.SealedRoom;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
@@ -20,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -52,6 +56,18 @@ public record MigrationProbe(TestServer server) {
     void intercept(String rpcName, UnaryOperator<RpcHandler<Object, Object>> wrapper) {
         var real = endpoint(rpcName);
         rpcServer().rpcClient().registerHandler(real.rpc(), wrapper.apply(real.handler()));
+    }
+
+    /** Answers DISK_FULL to changes of topics in this state, until the returned action runs. */
+    Runnable refuseTopicChanges(SharedTopic.State state) {
+        AtomicBoolean refuses = new AtomicBoolean(true);
+        intercept("change topic parts", real -> request -> {
+            if (refuses.get() && request.toString().contains(state.name())) {
+                throw new SynapException(ErrorCode.DISK_FULL, "the disk is full");
+            }
+            return real.handle(request);
+        });
+        return () -> refuses.set(false);
     }
 
     /** Ends a migration without a retry. */

@@ -2,8 +2,6 @@ package io.synap.server.cluster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.Eventually;
@@ -202,7 +200,7 @@ class TopicRecoveryTest {
     @Test
     void stuckTopicCreationDoesNotBlockTopicDeletion() throws ReflectiveOperationException {
         cluster.createSpread("kept");
-        refuseCreations(2);
+        var _ = new MigrationProbe(groups.member(2)).refuseTopicChanges(SharedTopic.State.CREATING);
         assertThat(cluster.request(1, "POST", "/topics/stuck", "{'num_partitions':64}"))
                 .contains("LEADER_LOST", "the disk is full")
                 .doesNotContain("DISK_FULL");
@@ -215,14 +213,32 @@ class TopicRecoveryTest {
         assertThat(cluster.get(1, "/streams").toString()).doesNotContain("kept", "stuck");
     }
 
-    /** Answers as a group whose disk has space only for removals. */
-    private void refuseCreations(int group) {
-        new MigrationProbe(groups.member(group)).intercept("change topic parts", real -> request -> {
-            if (request.toString().contains(SharedTopic.State.CREATING.name())) {
-                throw new SynapException(ErrorCode.DISK_FULL, "the disk is full");
-            }
-            return real.handle(request);
-        });
+    /** In the state ACTIVE, only the growth of the consumer groups is left. */
+    @ParameterizedTest
+    @ValueSource(strings = {"ALTERING", "ACTIVE"})
+    void restartedCoordinatorCompletesAnAlteration(SharedTopic.State interrupted) throws IOException {
+        cluster.spread("kept");
+        groups.move("readers", 2);
+        cluster.ok(1, "POST", "/topics/kept", "{'num_partitions':3}");
+        cluster.ok(1, "POST", "/consumer-groups/readers", "{'topic':'kept'}");
+        Runnable accept = new MigrationProbe(groups.member(2)).refuseTopicChanges(interrupted);
+        assertThat(cluster.request(1, "PATCH", "/topics/kept", "{'num_partitions':4,'retention':{'count':7}}"))
+                .contains("LEADER_LOST");
+        cluster.publish(1, "kept", 2, "x");
+        assertThat(cluster.counts(2, "kept")).hasSize(interrupted == SharedTopic.State.ALTERING ? 3 : 4);
+
+        stopUntilNoticed(1);
+        accept.run();
+        startAgain(1);
+
+        Eventually.until(
+                () -> cluster.request(2, "GET", "/consumer-groups/readers", "").contains("\"partition_count\":4"));
+        cluster.publish(1, "kept", 3, "x");
+        assertThat(cluster.counts(2, "kept")).containsExactly(0, 0, 1, 1);
+        for (int partition = 0; partition < 4; partition++) {
+            var room = cluster.get(1, "/streams/kept%2F" + partition);
+            assertThat(room.at("/retention/count").asInt()).isEqualTo(7);
+        }
     }
 
     @Test
