@@ -291,6 +291,10 @@ class SubscriptionTest(ClientTest):
             self.assertEqual(members.get(LIMIT), Gap("presence"))
         self.client.pubsub.publish(self.name, "again")
         self.assertEqual(take(messages, Message).payload, "again")
+        with self.proxy.outage(self.distant):
+            self.client.topics.grow_to(self.name, 3)
+            self.client.command("topic.publish", topic=self.name, partition_id=2, event="e", data="added")
+        self.assertEqual(take(topic, dict)["data"], "added")
 
 
 @unittest.skipUnless(which("openssl"), "openssl, which makes the certificate, is not installed")

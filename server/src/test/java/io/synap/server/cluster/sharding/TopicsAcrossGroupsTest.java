@@ -18,8 +18,10 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopicTable;
+import io.synap.server.testkit.FaultProxy;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -179,6 +182,38 @@ class TopicsAcrossGroupsTest {
                     .doesNotHaveDuplicates();
             Eventually.until(() -> handled.size() == published.size());
         }
+    }
+
+    @Test
+    void reconnectedSubscriptionReadsThePartitionsThatWereAddedMeanwhile() throws IOException {
+        groups.move("resumed/0", 1);
+        groups.move("resumed/1", 2);
+        cluster.ok(1, "POST", "/topics/resumed", "{'num_partitions':1}");
+        cluster.publish(1, "resumed", 0, "before the subscription");
+        try (FaultProxy proxy = new FaultProxy(groups.httpPort(1));
+                SynapClient client = TestServer.clientOf(proxy.port());
+                LiveItems<WireEvent> events = Live.items(
+                        client.events("topic.subscribe", Arguments.none().text("topic", "resumed")))) {
+            assertThat(events.next().get("partitions").elements()).hasSize(1);
+            for (int partitions = 2; partitions <= 3; partitions++) {
+                proxy.refuse();
+                proxy.reset();
+                cluster.ok(1, "PATCH", "/topics/resumed", "{'num_partitions':" + partitions + "}");
+                List<String> missed = new ArrayList<>();
+                for (int partition = 0; partition < partitions; partition++) {
+                    missed.add("partition " + partition + " of " + partitions);
+                    cluster.publish(1, "resumed", partition, missed.getLast());
+                }
+
+                proxy.heal();
+
+                assertThat(Stream.generate(() -> events.next().get("data"))
+                                .flatMap(data -> data.textIfAny().stream())
+                                .limit(partitions))
+                        .containsExactlyInAnyOrderElementsOf(missed);
+            }
+        }
+        cluster.ok(1, "DELETE", "/topics/resumed", "");
     }
 
     @Test
