@@ -15,12 +15,16 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.OperationWriter;
 import io.synap.protocol.oplog.SharedGroupOperation.Start;
 import io.synap.protocol.oplog.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamOperation.Configure;
 import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.oplog.StreamOperation.Mode;
 import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.protocol.oplog.StreamOperation.Trim;
+import io.synap.protocol.oplog.StreamOperationCodec;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -135,6 +139,28 @@ final class StreamServiceTest {
                         .applied())
                 .isTrue();
         assertThat(open("r").entriesAdded()).isEqualTo(50);
+    }
+
+    @Test
+    void redeclaringACompactedRoomRemovesNothing() {
+        for (int i = 0; i < 3; i++) {
+            begin("r").beginEvent();
+            field("key", "same");
+            var _ = streams.append(ShardAccessor.noSink());
+        }
+        Settings compacted = new Settings(null, null, null, true);
+        // Below feature level 8, the operation that enables compaction spares the existing events.
+        Configure sparing = new Configure(Bytes.utf8("r"), Mode.UPDATE, compacted);
+        var _ = access.write(StreamOperationCodec.write(sparing, new OperationWriter()), ShardAccessor.noSink());
+
+        for (Mode mode : Mode.values()) {
+            var _ = streams.configure(text("r"), mode, new Settings(10L, null, null, true));
+            assertThat(open("r").length()).as(mode.name()).isEqualTo(3);
+        }
+
+        var _ = streams.configure(text("r"), Mode.UPDATE, new Settings(null, null, null, false));
+        var _ = streams.configure(text("r"), Mode.UPDATE, compacted);
+        assertThat(open("r").length()).isOne();
     }
 
     @Test
