@@ -4,19 +4,27 @@ import static io.synap.server.testkit.ThreeVoterCluster.KEY;
 import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
 import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
+import java.io.EOFException;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -26,8 +34,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tokens are renewed and revoked on open WebSockets. */
+/** Tokens are renewed and revoked on open connections. */
 @Timeout(120)
 class TokenRenewalTest {
     private static final TestHttpClient HTTP = new TestHttpClient();
@@ -237,6 +247,39 @@ class TokenRenewalTest {
         assertThat(renew(returned, revoked).toString()).contains("WRONG_CREDENTIALS");
         succeeded(returned.ask("pubsub.publish", "{'topic':'a','payload':'still here'}"));
         assertNext(renewed, "still here");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"own", "secret"})
+    @Tag("nightly")
+    void disconnectEndsAnEventStreamAndARedisSubscriber(String issuer) throws Exception {
+        String user = "hal-" + issuer;
+        JsonWebSocketClient backend = backendWith("pubsub", "sessions:" + issuer);
+        String requested = token(backend, user, "pubsub");
+        List<PermissionGrant> read = List.of(PermissionGrant.of("pubsub", List.of("read")));
+        // An in-process client signs without an issuer, like a backend that has the secret.
+        String signed = server.accounts().issueScopedToken(ClientIdentity.OPEN, "", user, read, 900);
+        String revoked = issuer.equals("own") ? requested : signed;
+        JsonWebSocketClient spared = connect(issuer.equals("own") ? signed : requested);
+        succeeded(spared.ask("pubsub.subscribe", "{'channels':['news']}"));
+        TestRequest live = server.request("/api/v1/pubsub/live?channels=news").bearer(revoked);
+        var events = HTTP.send(live, BodyHandlers.ofLines());
+        assertThat(events.statusCode()).isEqualTo(200);
+        try (Stream<String> lines = events.body();
+                RespClient redis = new RespClient(server.respPort(), 30_000)) {
+            assertThat(redis.call("AUTH", revoked)).isEqualTo("OK");
+            assertThat(redis.call("SUBSCRIBE", "news")).isEqualTo(List.of("subscribe", "news", 1L));
+            CompletableFuture<List<String>> reading = CompletableFuture.supplyAsync(lines::toList);
+
+            succeeded(backend.ask("auth.disconnect", "{'username':'" + user + "','issuer':'" + issuer + "'}"));
+
+            assertThatThrownBy(redis::receive).isInstanceOf(EOFException.class);
+            Eventually.until(reading::isDone);
+        }
+        assertThat(HTTP.send(live).statusCode()).isEqualTo(401);
+        assertThat(server.redis("AUTH", revoked)).isInstanceOf(RespClient.ErrorReply.class);
+        succeeded(backend.ask("pubsub.publish", "{'topic':'news','payload':'still here'}"));
+        assertNext(spared, "still here");
     }
 
     @Test
