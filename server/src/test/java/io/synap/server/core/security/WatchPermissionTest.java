@@ -19,15 +19,19 @@ import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
+import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the action watch reads and subscribes, and takes nothing away from other clients. */
 @Timeout(60)
@@ -48,6 +52,7 @@ final class WatchPermissionTest {
                     "XADD lobby 1-1 a b",
                     "XGROUP CREATE lobby archive 0",
                     "QCREATE jobs",
+                    "QPUBLISH jobs work",
                     "SET a b")) {
                 assertThat(admin.call(line.split(" ", -1))).isNotInstanceOf(RespClient.ErrorReply.class);
             }
@@ -98,6 +103,60 @@ final class WatchPermissionTest {
             for (String line :
                     List.of("XRANGE lobby - +", "XREAD STREAMS lobby 0", "GET a", "QLEN jobs", "PSUBSCRIBE news*")) {
                 assertThat(redis.call(line.split(" ", -1))).as(line).isNotInstanceOf(RespClient.ErrorReply.class);
+            }
+        }
+    }
+
+    /** The second token may use the commands on other names, so only the check of each name refuses it. */
+    private static List<String> watchTokens() {
+        List<PermissionGrant> mixed = new ArrayList<>(grants("*", "watch"));
+        for (String resource : List.of("kv:mine", "stream:mine", "queue:mine")) {
+            mixed.addAll(grants(resource, "read", "write"));
+        }
+        return List.of(watcher, server.accounts().issueScopedToken(ClientIdentity.OPEN, "", "bob", mixed, 600));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "XREADGROUP GROUP archive c STREAMS lobby >",
+                "XACK lobby archive 1-1",
+                "XAUTOCLAIM lobby archive c 0 0",
+                "QRECEIVE jobs c",
+                "QACK jobs 1"
+            })
+    void transactionsAndScriptsNeitherConsumeNorAcknowledge(String line) throws Exception {
+        String quoted = "'" + line.replace(" ", "','") + "'";
+        String steps = "{'commands':[{'command':'redis.call','payload':{'args':[" + quoted + "]}}]}";
+        for (String token : watchTokens()) {
+            try (RespClient redis = new RespClient(server.respPort());
+                    TestHttpClient http = new TestHttpClient();
+                    var socket = new JsonWebSocketClient(http, server.httpPort(), "/ws", token)) {
+                assertThat(redis.call("AUTH", token)).isEqualTo("OK");
+                assertThat(redis.call("MULTI")).isEqualTo("OK");
+                String replies = redis.call(line.split(" ", -1)) + " " + redis.call("EXEC");
+                assertThat(replies).contains("permission");
+                String script = "return redis.call(" + quoted + ")";
+                assertThat(redis.call("EVAL", script, "0")).asString().contains("permission");
+                assertThat(socket.ask("transaction.run", steps).toString()).contains("permission");
+            }
+        }
+    }
+
+    @Test
+    void namedTransactionStepsAndMcpToolsNeitherConsumeNorAcknowledge() throws InterruptedException {
+        for (String token : watchTokens()) {
+            McpClient mcp = McpClient.at(server.httpPort(), "authorization", "Bearer " + token);
+            assertThat(mcp.error("queue_receive", "queue", "jobs")).contains("NO_PERMISSION");
+            assertThat(mcp.error("queue_ack", "queue", "jobs", "receipt", "1")).contains("NO_PERMISSION");
+            try (TestHttpClient http = new TestHttpClient();
+                    var socket = new JsonWebSocketClient(http, server.httpPort(), "/ws", token)) {
+                for (String step : List.of(
+                        "{'command':'queue.ack','payload':{'queue':'jobs','receipt':'1'}}",
+                        "{'command':'stream.ack','payload':{'room':'lobby','group':'archive','receipts':['1']}}")) {
+                    socket.send("transaction.run", "{'commands':[" + step + "]}");
+                    assertNext(socket, "NO_PERMISSION");
+                }
             }
         }
     }
