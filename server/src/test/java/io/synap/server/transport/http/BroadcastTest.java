@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,6 +59,43 @@ final class BroadcastTest {
             for (String text : burst) {
                 assertThat(sockets.get(i).readText()).contains(text);
                 assertThat(streams.get(i).next()).contains(text);
+            }
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void burstReachesTheSubscribersOfFourEventLoopsWholeAndInOrder() throws IOException {
+        TestServer server = closeLater(TestServer.start("persistence.enabled=false", "server.event_loops=4"));
+        RawWebSocketClient publisher = closeLater(RawWebSocketClient.open(server.httpPort(), "/ws"));
+        publisher.ask("stream.create", "{'room':'r'}");
+        List<RawWebSocketClient> sockets = new ArrayList<>();
+        // Each kind connects in one run, so that round-robin assignment gives each loop its share.
+        for (String path : List.of("/ws/pubsub?channels=r", "/ws/streams/r?from=next")) {
+            for (int i = 0; i < 4 * SUBSCRIBERS; i++) {
+                sockets.add(closeLater(RawWebSocketClient.open(server.httpPort(), path)));
+                assertThat(sockets.getLast().readText()).contains("connected");
+            }
+        }
+        List<RespClient> subscribers = new ArrayList<>();
+        for (int i = 0; i < 4 * SUBSCRIBERS; i++) {
+            subscribers.add(closeLater(new RespClient(server.respPort(), 15_000)));
+            subscribers.getLast().call("SUBSCRIBE", "r");
+        }
+
+        List<String> burst = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            burst.add("message-" + i + "x".repeat(i == 20 ? 20_000 : 1) + "-end");
+            publisher.command("pubsub.publish", "{'topic':'r','payload':'" + burst.getLast() + "'}");
+            publisher.command("stream.publish", "{'room':'r','event':'e','data':'" + burst.getLast() + "'}");
+        }
+
+        for (String text : burst) {
+            for (RawWebSocketClient socket : sockets) {
+                assertThat(socket.readText()).contains(text);
+            }
+            for (RespClient subscriber : subscribers) {
+                assertThat(subscriber.receive()).asString().contains(text);
             }
         }
     }
