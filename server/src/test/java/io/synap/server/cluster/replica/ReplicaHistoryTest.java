@@ -9,6 +9,7 @@ import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.process.SealedRoom;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
@@ -90,6 +91,21 @@ class ReplicaHistoryTest {
             room.append(last::redis, 1);
             room.assertServedBy(last::redis);
             assertThat(store(last).stats().readErrors()).isZero();
+        }
+    }
+
+    @Test
+    void fullSyncCopiesWhollySealedRooms() throws IOException {
+        SmallSealedRooms.fill(primary);
+        SmallSealedRooms.seal(primary);
+        var _ = primary.persistence().snapshots().requestSnapshot().join();
+
+        try (var replica = replicaOf(primary, replicaData)) {
+            assertThat(Objects.requireNonNull(primary.storage().replicas()).fullSyncs())
+                    .isEqualTo(1);
+            primary.close();
+            assertThat(replica.awaitRunning().redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+            SmallSealedRooms.assertContinuedBy(replica);
         }
     }
 

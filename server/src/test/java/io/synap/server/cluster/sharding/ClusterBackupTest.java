@@ -10,6 +10,7 @@ import io.synap.replication.backup.ClusterBackupReceiver;
 import io.synap.replication.backup.ClusterBackupStream;
 import io.synap.server.Eventually;
 import io.synap.server.cli.RootCliCommand;
+import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.testkit.TestCluster;
@@ -202,6 +203,21 @@ final class ClusterBackupTest {
         }
         try (TestServer restored = restoreIntoOneServer()) {
             assertThat(restored.redis("GET", "cart")).isEqualTo("full");
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void whollySealedRoomsAreRestored() throws IOException {
+        try (TestServer server = startServer("single")) {
+            SmallSealedRooms.fill(server);
+            SmallSealedRooms.seal(server);
+            new MigrationProbe(server).snapshotTwice();
+
+            assertThat(backUp(server)).startsWith("0 ").endsWith("verified");
+        }
+        try (TestServer restored = restoreIntoOneServer()) {
+            SmallSealedRooms.assertContinuedBy(restored);
         }
     }
 

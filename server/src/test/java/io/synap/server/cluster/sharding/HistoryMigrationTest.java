@@ -7,6 +7,7 @@ import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
+import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
@@ -93,6 +94,19 @@ class HistoryMigrationTest {
         probe(1).snapshotTwice();
         restart(1);
         assertReads(1, ROOM, 0);
+    }
+
+    @Test
+    @Tag("nightly")
+    void whollySealedRoomsMigrateAndSurviveARestartOfTheTarget() throws IOException {
+        SmallSealedRooms.fill(groups.member(1));
+        SmallSealedRooms.seal(groups.member(1));
+
+        groups.move(SmallSealedRooms.PREFIX, 2);
+
+        awaitNoFiles(1);
+        restart(2);
+        SmallSealedRooms.assertContinuedBy(groups.member(2));
     }
 
     @Test

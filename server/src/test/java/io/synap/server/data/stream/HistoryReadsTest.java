@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -255,6 +256,64 @@ class HistoryReadsTest extends SealedRoomFixture {
                 }
             }
             Eventually.holds(() -> entries(0, 1).equals(own.eval(script)));
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void whollySealedRoomServesGroupsXinfoAndDump(@TempDir Path folder) throws IOException {
+        int events = SmallSealedRooms.EVENTS;
+        try (var small = new UncachedHistoryServer(folder);
+                var raw = new RawRespConnection(small.server.respPort())) {
+            SmallSealedRooms.fill(small.server);
+            small.call("XGROUP CREATE {small}0 g 0");
+            small.call("XREADGROUP GROUP g c COUNT 2 STREAMS {small}0 >");
+            Object info = small.call("XINFO STREAM {small}0");
+            Object groups = small.call("XINFO GROUPS {small}0");
+
+            SmallSealedRooms.seal(small.server);
+            UncachedHistoryServer.dropCache(small.node());
+
+            assertThat(small.call("XINFO STREAM {small}0")).isEqualTo(list(info));
+            assertThat(small.call("XINFO GROUPS {small}0")).isEqualTo(list(groups));
+            String dump = raw.call("DUMP", "{small}0");
+            assertThat(raw.call("RESTORE", "restored", "0", dump.substring(dump.indexOf('\n') + 1, dump.length() - 2)))
+                    .isEqualTo("+OK\r\n");
+            for (String room : List.of("{small}0", "restored")) {
+                assertThat(small.call("XCLAIM " + room + " g d 0 1-0 2-0")).isEqualTo(entries(0, 2));
+                assertThat(small.call("XREADGROUP GROUP g c STREAMS " + room + " >"))
+                        .isEqualTo(List.of(List.of(room, entries(2, events))));
+                assertThat(small.call("XACK " + room + " g " + events + "-0")).isEqualTo(1L);
+            }
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void whollySealedRoomRefusesDuplicatesAndFeedsSubscriptions(@TempDir Path folder) throws Exception {
+        int events = SmallSealedRooms.EVENTS;
+        String publish = "POST /command {'session':'" + "8".repeat(32) + "','number':1,'command':'stream.publish',"
+                + "'payload':{'room':'{small}1','event':'e','data':1}}";
+        try (var small = new UncachedHistoryServer(folder)) {
+            SmallSealedRooms.fill(small.server);
+            assertThat(small.ask(publish).findPath("offset").asInt()).isEqualTo(events);
+            JsonWebSocketClient early = small.socket();
+            early.ask("stream.subscribe", "{'room':'{small}0','from':'first'}");
+            assertEvents(early, 0, events);
+
+            SmallSealedRooms.seal(small.server);
+            UncachedHistoryServer.dropCache(small.node());
+
+            assertThat(small.ask(publish).findPath("offset").asInt()).isEqualTo(events);
+            assertThat(small.call("XLEN {small}1")).isEqualTo(events + 1L);
+            assertThat(error(small.call("XADD {small}0 " + events + "-0 data again")))
+                    .contains("equal or smaller");
+            JsonWebSocketClient late = small.socket();
+            late.ask("stream.subscribe", "{'room':'{small}0','from':'first'}");
+            assertEvents(late, 0, events);
+            UncachedHistoryServer.append(small.connect(), "{small}0", events, events + 1);
+            assertEvents(early, events, events + 1);
+            assertEvents(late, events, events + 1);
         }
     }
 
