@@ -33,7 +33,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A value of the conformance suite with the codec that a program would use for it. Immutable. */
-@SuppressWarnings("UnnamedVariable") // the suite compiles it with JDK 17
 record EchoValue<T>(T value, Codec<T> codec) {
     static final Map<String, Object> NATIVES = Map.of(
             "ByteBuffer",
@@ -157,7 +156,7 @@ record EchoValue<T>(T value, Codec<T> codec) {
 
     private String compare(Supplier<CompletionStage<?>> write, Supplier<T> read) {
         try {
-            var unused = Caller.await(write.get());
+            Caller.await(write.get());
         } catch (IllegalArgumentException | InvalidRequestException e) {
             return "refused";
         } catch (NullPointerException e) {

@@ -17,7 +17,7 @@ public final class OwnThreads {
     private static final ThreadFactory CALLBACK_THREADS = threadFactory("synap-client-callback-");
 
     /** Runs the client's internal work, which must continue even when the application's executor is busy. */
-    public static final Executor BACKGROUND = executor(BACKGROUND_THREADS)::execute;
+    public static final Executor BACKGROUND = executor(BACKGROUND_THREADS);
 
     private OwnThreads() {}
 
