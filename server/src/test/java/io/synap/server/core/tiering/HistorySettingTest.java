@@ -114,8 +114,8 @@ class HistorySettingTest {
     @Tag("nightly")
     void roomsWithOneHugeEventEachExceedTheMemory() throws IOException {
         String value = "x".repeat(4 << 20);
-        try (HistoryServer server =
-                new HistoryServer(data, "memory.max=16mb", "persistence.history.room_memory_bytes=1mb")) {
+        try (HistoryServer server = new HistoryServer(
+                data, "memory.max=16mb", "limits.message_bytes_max=5mb", "persistence.history.room_memory_bytes=1mb")) {
             for (int room = 0; room < 6; room++) {
                 assertThat(server.redis.call("XADD", "r" + room, "1-1", "v", value))
                         .isEqualTo("1-1");
