@@ -115,6 +115,7 @@
                   <groupId>com.fasterxml.jackson.core</groupId>
                   <artifactId>jackson-core</artifactId>
                   <version>2.15.4</version>
+                  <destFileName>old-jackson-core.jar</destFileName>
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.springframework.boot</groupId>
