@@ -14,6 +14,8 @@
   <description>Runs the tests that are written in TypeScript and Python, where node and python3 are installed.</description>
 
   <properties>
+    <!-- It has no jar. -->
+    <maven.install.skip>true</maven.install.skip>
     <forkCount>2</forkCount>
   </properties>
 

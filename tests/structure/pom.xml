@@ -13,6 +13,11 @@
   <name>Synap structure tests</name>
   <description>What no compiler checks: who may depend on whom, how large a file may grow, which calls are banned.</description>
 
+  <properties>
+    <!-- It has no jar. -->
+    <maven.install.skip>true</maven.install.skip>
+  </properties>
+
   <dependencies>
     <!-- Every module: the tests read them all, and the coverage report covers what is named here. -->
     <dependency>
