@@ -14,18 +14,6 @@ public final class Utf8Text {
      * @throws SynapClientException INVALID_ARGUMENT, as from the server, if it contains an unpaired surrogate
      */
     public static byte[] encode(String text) {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        // An unpaired surrogate is encoded as a question mark, and bytes are scanned much faster than characters.
-        for (byte each : bytes) {
-            if (each == '?') {
-                requirePairedSurrogates(text);
-                break;
-            }
-        }
-        return bytes;
-    }
-
-    private static void requirePairedSurrogates(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (Character.isSurrogate(text.charAt(i))) {
                 if (Character.isBmpCodePoint(text.codePointAt(i))) {
@@ -35,6 +23,7 @@ public final class Utf8Text {
                 i++;
             }
         }
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     /** Replaces unpaired surrogates by question marks, for diagnostic text that must not be refused. */
