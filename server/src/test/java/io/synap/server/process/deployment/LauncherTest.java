@@ -163,7 +163,7 @@ final class LauncherTest {
 
         assertThat(run(plain, "server")).doesNotContain(name).endsWith("[0]");
         assertThat(run(member, "server", "--set=cluster.enabled=false")).doesNotContain(name);
-        assertThat(run(member, "server")).contains(name);
+        assertThat(run(member, "server")).contains(name, "-XX:Tier2ProfileDelayFactor=20");
         assertThat(run(plain, "cluster", "local")).contains(name);
         assertThat(run(plain, "server", "--set", "cluster.enabled=true")).contains(name);
         for (String settings : List.of(
