@@ -14,7 +14,6 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.AwaitForSignal;
-import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
@@ -30,11 +29,6 @@ final class RaftLogAppender extends GrpcLogAppender {
      * the commit index. It is repeated while the log expects such writes.
      */
     private static final long COMMIT_DELAY_MILLIS = 1;
-
-    private static final long APPEND_BYTES_MAX =
-            SizeInBytes.valueOf(RatisProperties.READ_BYTES_MAX).getSize();
-    private static final long SEGMENT_BYTES_MAX =
-            SizeInBytes.valueOf(RatisProperties.SEGMENT_BYTES_MAX).getSize();
 
     /** Null if the state machine is not a {@link RaftStateMachine}. */
     private final @Nullable ReplicatedLog log;
@@ -88,7 +82,7 @@ final class RaftLogAppender extends GrpcLogAppender {
     static OptionalLong findUnreadableEntry(RaftLog log, long firstIndex) {
         long index = firstIndex;
         try {
-            for (long bytes = 0; bytes <= APPEND_BYTES_MAX + SEGMENT_BYTES_MAX; index++) {
+            for (long bytes = 0; bytes <= RatisProperties.READ_BYTES_MAX + RatisProperties.SEGMENT_BYTES_MAX; index++) {
                 LogEntryProto entry = log.get(index);
                 if (entry == null) {
                     break;

@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.segment.WalSegmentPreallocator;
 import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -7,7 +8,6 @@ import java.io.OutputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,11 +18,8 @@ import org.jspecify.annotations.Nullable;
  * next step. Confined to Ratis' log worker, which is the only other writer of the file.
  */
 final class RaftSegmentPreallocator {
-    static final int FILL_BYTES = 16 << 10;
+    static final int FILL_BYTES = WalSegmentPreallocator.FILL_BYTES;
     static final int STEP_BYTES = 1 << 20;
-
-    private static final long SEGMENT_BYTES_MAX =
-            SizeInBytes.valueOf(RatisProperties.SEGMENT_BYTES_MAX).getSize();
 
     private final Path directory;
     private @Nullable File segment;
@@ -48,7 +45,7 @@ final class RaftSegmentPreallocator {
 
     private void extend(File file) throws IOException {
         byte[] zeros = new byte[FILL_BYTES];
-        long writes = Math.min(STEP_BYTES, SEGMENT_BYTES_MAX - file.length()) / FILL_BYTES;
+        long writes = Math.min(STEP_BYTES, RatisProperties.SEGMENT_BYTES_MAX - file.length()) / FILL_BYTES;
         // Unlike a channel, a stream does not fail when Ratis interrupts its log worker.
         try (OutputStream out = new FileOutputStream(file, /* append= */ true)) {
             for (long i = 0; i < writes; i++) {

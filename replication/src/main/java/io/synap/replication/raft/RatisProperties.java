@@ -13,9 +13,9 @@ final class RatisProperties {
      * The maximum size of one read by Ratis. Ratis cannot read the end of a log that has an entry larger than half of
      * this size.
      */
-    static final String READ_BYTES_MAX = "3MB";
+    static final int READ_BYTES_MAX = 3 << 20;
 
-    static final String SEGMENT_BYTES_MAX = "8MB";
+    static final int SEGMENT_BYTES_MAX = 8 << 20;
 
     private static final int OUTSTANDING_APPENDS_MAX = 4;
     private static final String REMOVED = "consensus-removed";
@@ -47,11 +47,11 @@ final class RatisProperties {
         // By default Ratis shuts down permanently after a pause of one minute, as on a suspended machine.
         properties.set(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, "3650d");
         // Keep these buffers small: a member that catches up fills all of them, and has a heap of 256 MB.
-        properties.set(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, SEGMENT_BYTES_MAX);
+        properties.setInt(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, SEGMENT_BYTES_MAX);
         properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_NUM_MAX_KEY, "2");
         properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_SIZE_MAX_KEY, "8MB");
         properties.set(RaftServerConfigKeys.Log.QUEUE_BYTE_LIMIT_KEY, "8MB");
-        properties.set(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY, READ_BYTES_MAX);
+        properties.setInt(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY, READ_BYTES_MAX);
         // The default of 8 MB is direct memory. Ratis requires more than READ_BYTES_MAX.
         properties.set(RaftServerConfigKeys.Log.WRITE_BUFFER_SIZE_KEY, "4MB");
         properties.setInt(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, RaftSegmentPreallocator.FILL_BYTES);

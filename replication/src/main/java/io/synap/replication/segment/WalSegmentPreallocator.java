@@ -20,7 +20,7 @@ public final class WalSegmentPreallocator {
      * The size of each write that zero-fills a segment. It is small, because Linux caches a file in folios of the size
      * of its writes, and each later write and fsync examines all blocks of a folio.
      */
-    private static final long FILL_BYTES = 16 << 10;
+    public static final int FILL_BYTES = 16 << 10;
 
     /** On a small disk, a segment uses at most a quarter of the free space, so that snapshots have space too. */
     private static final int FREE_SPACE_DIVISOR = 4;
