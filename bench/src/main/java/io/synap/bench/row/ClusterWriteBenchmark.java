@@ -108,11 +108,11 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
             String idSuffix,
             String title,
             BrokerLoadGenerator.Outcome outcome) {
-        double p50 = millis(outcome.confirmNanos(), 50);
+        double p50 = LatencyPercentile.P50.millis(outcome.confirmNanos());
         env.versusPeers(ID + idSuffix + ".p50", title + ", p50", "ms").add(target.name(), p50);
         env.versusPeers(ID + idSuffix + ".p99", title + ", p99", "ms")
                 .unguarded()
-                .add(target.name(), millis(outcome.confirmNanos(), 99));
+                .add(target.name(), LatencyPercentile.P99.millis(outcome.confirmNanos()));
         env.versusPeers(ID + idSuffix + ".cpu", title, "µs CPU/op")
                 .add(target.name(), outcome.cost().serverMicros());
         env.printProgress("%-16s %s: p50 %.2f ms", target.name(), title, p50);
@@ -127,20 +127,16 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
             latencies = pool.publishAtRate(count, WRITES_PER_SECOND);
         }
         closedLoop.verifyAdded(env, target, count);
-        for (String percentile : List.of("50", "99", "99.9")) {
-            env.versusPeers(ID + ".fixed-rate.p" + percentile.replace(".", ""), "1,000 SET/s, p" + percentile, "ms")
+        for (LatencyPercentile percentile : LatencyPercentile.ALL) {
+            env.versusPeers(ID + ".fixed-rate." + percentile.id(), "1,000 SET/s, " + percentile.title(), "ms")
                     .unguarded()
-                    .add(target.name(), millis(latencies, Double.parseDouble(percentile)));
+                    .add(target.name(), percentile.millis(latencies));
         }
-        env.printProgress("%-16s fixed rate: p99 %.2f ms", target.name(), millis(latencies, 99));
+        env.printProgress("%-16s fixed rate: p99 %.2f ms", target.name(), LatencyPercentile.P99.millis(latencies));
     }
 
     /** Shortens a duration in a quick run. */
     private static Duration scaled(BenchmarkEnvironment env, Duration full) {
         return Duration.ofMillis(env.settings().count(full.toMillis()));
-    }
-
-    private static double millis(Histogram nanos, double percentile) {
-        return nanos.getValueAtPercentile(percentile) / 1e6;
     }
 }
