@@ -127,7 +127,10 @@ final class AnomalyCliCommands {
                         List.of(Map.entry("sources", sources), Map.entry("entries", entries))));
     }
 
-    /** Returns a finding's template, or its record if it has only one, because the template masks the values. */
+    /**
+     * Returns a finding's template, or its record if it has only one, because the template masks the values. This is
+     * the rule of {@code AnomalyFinding.singleRecord}, whose module the CLI must not depend on.
+     */
     static Value message(Value finding) {
         Value change = finding.get("change");
         return finding.get("kind").text().equals("new_pattern")
