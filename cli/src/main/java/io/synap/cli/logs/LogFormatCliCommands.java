@@ -44,14 +44,22 @@ final class LogFormatCliCommands {
                 .runs(LogFormatCliCommands::preview);
         formats.command("set", "Add or replace a format. It applies to lines ingested afterwards.", PROJECT, NAME)
                 .with(LogFormatOptions.ALL)
-                .calls("logs.set_format", CliResultPrinter.done("OK"));
+                .runs(LogFormatCliCommands::set);
         formats.command("show", "Show a format.", PROJECT, NAME).calls("logs.get_format", CliResultPrinter.result());
         formats.command("delete", "Delete a format. Its records are retained.", PROJECT, NAME)
                 .calls("logs.delete_format", CliResultPrinter.done("OK"));
         return formats;
     }
 
+    private static int set(CliInvocation run) {
+        LogFormatOptions.checkCombination(run);
+        return CliResultPrinter.done("OK").print(run, run.call("logs.set_format"));
+    }
+
     private static int preview(CliInvocation run) throws IOException {
+        if (LogFormatOptions.anyPresent(run)) {
+            LogFormatOptions.checkCombination(run);
+        }
         Value preview = run.call("logs.preview_format", run.request().text("sample", readSample(run)));
         TableColumns entries = new TableColumns("format")
                 .instant("time", "time_ms")

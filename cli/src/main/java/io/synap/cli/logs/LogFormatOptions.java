@@ -21,9 +21,15 @@ public final class LogFormatOptions {
 
     private LogFormatOptions() {}
 
+    public static boolean anyPresent(CliInvocation run) {
+        return ALL.stream().anyMatch(run::has);
+    }
+
     /** Refuses options that form no format. The server does so too, but its message has the field names of the API. */
     public static void checkCombination(CliInvocation run) {
-        boolean describesLines = run.has(PATTERN) || run.has(ENTRY_START);
+        // The server treats an empty text as absent.
+        boolean describesLines = !run.find(PATTERN).orElse("").isEmpty()
+                || !run.find(ENTRY_START).orElse("").isEmpty();
         if (describesLines == run.has(FIELDS)) {
             throw run.usageError(
                     describesLines

@@ -129,7 +129,7 @@ final class AnalyzeLogsCommand {
     }
 
     private static ProjectLogFormats formats(CliInvocation run) {
-        if (LogFormatOptions.ALL.stream().noneMatch(run::has)) {
+        if (!LogFormatOptions.anyPresent(run)) {
             return ProjectLogFormats.NONE;
         }
         LogFormatOptions.checkCombination(run);

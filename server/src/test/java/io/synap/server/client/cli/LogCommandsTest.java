@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -100,6 +101,22 @@ class LogCommandsTest {
         assertThat(run("upload PROJECT -", line)).contains("completed").doesNotContain("No time");
         assertThat(run("formats delete PROJECT till")).isEqualTo("OK\n");
         assertThat(run("formats show PROJECT till")).contains("FORMAT_NOT_FOUND");
+    }
+
+    @Test
+    void formatOptionsThatFormNoFormatAreRefusedByTheirNames() {
+        for (String command : List.of("formats set PROJECT till", "formats preview PROJECT -")) {
+            assertThat(run(command + " --level E7=error", "a line")).contains("a format needs --pattern");
+            assertThat(run(command + " --field time=t --entry-start x", "a line"))
+                    .contains("--field cannot be combined");
+        }
+    }
+
+    @Test
+    void formatOptionsMayBeEmptyAndAPreviewNeedsNone() {
+        assertThat(run("formats set PROJECT till --field time=t --pattern '' --entry-start ''"))
+                .isEqualTo("OK\n");
+        assertThat(run("formats preview PROJECT -", "no paper")).contains("no paper");
     }
 
     @Test
