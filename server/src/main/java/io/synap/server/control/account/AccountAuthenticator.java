@@ -66,6 +66,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private final AuditLog audit;
     private final String auditRoom;
     private final Clock clock;
+    private final IssuerClockSkew issuerSkew = new IssuerClockSkew();
     private final PasswordVerifier passwordVerifier;
     private final AccountWriter writer;
 
@@ -189,7 +190,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
                     ? null
                     : permissions.withInternalNamesProtected(auditRoom).guardedBy(namespaces, client.hasAccount());
         };
-        return new AccountIdentity(client, this::directory, restrictedResolver, clock, audit);
+        TokenClaims token = client.token();
+        if (token != null) {
+            issuerSkew.observe(token, clock.millis());
+        }
+        return new AccountIdentity(client, this::directory, restrictedResolver, clock, issuerSkew, audit);
+    }
+
+    IssuerClockSkew issuerSkew() {
+        return issuerSkew;
     }
 
     @Override
@@ -295,7 +304,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return newIdentity(
                 new Client(user, "", "", token.acceptedUntilMillis())
                         .withToken(new TokenClaims(
-                                TokenClaims.PROVIDER, user, token.issuedMillis(), token.expiresMillis())),
+                                TokenClaims.PROVIDER, user, token.issuedMillis(), token.expiresMillis(), 0)),
                 snapshot -> snapshot.user(user) == null ? permissions : null);
     }
 
@@ -457,9 +466,8 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private String signAndAuditToken(
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
         String issuerId = issuerIdOf(issuer, address);
-        long issuedMillis =
-                directory.timeAfterRevocation(TokenRevocation.recordName(issuerId, subject), clock.millis());
-        String token = jwtCodec.sign(subject, issuerId, grants, issuedMillis, ttlSeconds);
+        long lastRevocationMillis = directory.lastRevocationMillis(TokenRevocation.recordName(issuerId, subject));
+        String token = jwtCodec.sign(subject, issuerId, grants, lastRevocationMillis, ttlSeconds);
         audit.record("token.issued", issuer.user(), address, Map.of("subject", subject));
         return token;
     }

@@ -123,10 +123,10 @@ public final class AccountDirectory {
         return revocations.get(recordName);
     }
 
-    /** Returns the time of a token or revocation, which follows the user's last revocation whatever the clock says. */
-    long timeAfterRevocation(String recordName, long nowMillis) {
+    /** Returns the time of a user's last revocation, or 0 if there is none. */
+    long lastRevocationMillis(String recordName) {
         TokenRevocation last = revocations.get(recordName);
-        return last == null ? nowMillis : Math.max(nowMillis, last.issuedUntilMillis() + 1);
+        return last == null ? 0 : last.issuedUntilMillis();
     }
 
     private void addRecord(String recordName, Stored stored) {

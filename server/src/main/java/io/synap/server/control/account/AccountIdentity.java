@@ -56,6 +56,7 @@ final class AccountIdentity implements ClientIdentity {
     private final Supplier<AccountDirectory> directories;
     private final Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver;
     private final Clock clock;
+    private final IssuerClockSkew issuerSkew;
     private final AuditLog audit;
 
     /** The name of the record that would revoke the token; null for an account, which no backend can disconnect. */
@@ -74,12 +75,14 @@ final class AccountIdentity implements ClientIdentity {
             Supplier<AccountDirectory> directories,
             Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver,
             Clock clock,
+            IssuerClockSkew issuerSkew,
             AuditLog audit) {
         this.audit = audit;
         this.client = client;
         this.directories = directories;
         this.permissionResolver = permissionResolver;
         this.clock = clock;
+        this.issuerSkew = issuerSkew;
         TokenClaims token = client.token();
         revocationRecord = token == null || client.hasAccount()
                 ? null
@@ -110,7 +113,10 @@ final class AccountIdentity implements ClientIdentity {
     public boolean isTokenRevoked() {
         TokenRevocation revocation =
                 revocationRecord == null ? null : directories.get().revocation(revocationRecord);
-        return revocation != null && revocation.revokes(Objects.requireNonNull(token()), clock.millis());
+        TokenClaims token = token();
+        return revocation != null
+                && token != null
+                && revocation.revokes(token, issuerSkew.millis(token.issuer()), clock.millis());
     }
 
     /** A session token is attributed to its user's account, and an application token to its subject. */

@@ -100,13 +100,17 @@ final class AccountJson {
     static String encode(TokenRevocation revocation) {
         Map<String, Object> members = new LinkedHashMap<>();
         members.put(ISSUED_UNTIL, revocation.issuedUntilMillis());
+        members.put("skew", revocation.skewMillis());
         members.put("expires", revocation.expiresMillis());
         return write(members);
     }
 
     static TokenRevocation decodeRevocation(String json) {
         JsonObjectReader fields = read(json);
-        return new TokenRevocation(fields.integer(ISSUED_UNTIL), fields.integer("expires"));
+        return new TokenRevocation(
+                fields.integer(ISSUED_UNTIL),
+                fields.has("skew") ? fields.integer("skew") : 0,
+                fields.integer("expires"));
     }
 
     /** Encodes grants as {@code [{resource, actions}]}. */

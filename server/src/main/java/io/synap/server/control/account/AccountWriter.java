@@ -291,11 +291,11 @@ public final class AccountWriter {
     CompletionStage<Void> revokeTokens(Author author, String issuer, String subject, long ttlSeconds) {
         String recordName = TokenRevocation.recordName(issuer, subject);
         return enqueue(() -> deleteExpiredRevocations()
-                .thenCompose(_ -> writeRevocation(recordName, ttlSeconds))
+                .thenCompose(_ -> writeRevocation(recordName, issuer, ttlSeconds))
                 .thenRun(() -> writeAuditEvent(author, "token.revoked", Map.of("subject", subject))));
     }
 
-    private CompletionStage<Void> writeRevocation(String recordName, long ttlSeconds) {
+    private CompletionStage<Void> writeRevocation(String recordName, String issuer, long ttlSeconds) {
         AccountDirectory directory = authenticator.directory();
         TokenRevocation last = directory.revocation(recordName);
         if (last == null && directory.revocations().size() >= REVOCATIONS_MAX) {
@@ -304,12 +304,16 @@ public final class AccountWriter {
                     "the tokens of " + REVOCATIONS_MAX
                             + " users are revoked; each revocation lasts for auth.token_seconds_max");
         }
-        long now = directory.timeAfterRevocation(recordName, clock.millis());
-        long expires = now + TimeUnit.SECONDS.toMillis(ttlSeconds + JwtCodec.SKEW_SECONDS_MAX);
-        return storeOrForward(
-                recordName,
-                AccountJson.encode(
-                        new TokenRevocation(now, last == null ? expires : Math.max(expires, last.expiresMillis()))));
+        long now = Math.max(clock.millis(), directory.lastRevocationMillis(recordName) + 1);
+        long skew = authenticator.issuerSkew().millis(issuer);
+        // The skew is tolerated both before a token's issue time and after its expiry.
+        long expires = now + TimeUnit.SECONDS.toMillis(ttlSeconds + 2 * JwtCodec.SKEW_SECONDS_MAX);
+        if (last != null) {
+            // The record must cover all tokens of the one that it replaces.
+            skew = Math.max(skew, last.issuedUntilMillis() + last.skewMillis() - now);
+            expires = Math.max(expires, last.expiresMillis());
+        }
+        return storeOrForward(recordName, AccountJson.encode(new TokenRevocation(now, skew, expires)));
     }
 
     /** Deletes up to two records, so that expired revocations go faster than others are added. */

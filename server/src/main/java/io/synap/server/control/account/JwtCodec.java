@@ -46,6 +46,9 @@ public final class JwtCodec {
     /** Orders a token and a revocation within the same second. */
     private static final String ISSUED_MILLIS = "synap_iat_ms";
 
+    /** Orders a token after a revocation that its signer knew, even if the clocks differ. */
+    private static final String LAST_REVOCATION_MILLIS = "synap_rev_ms";
+
     /**
      * The claims of a valid token.
      *
@@ -54,14 +57,20 @@ public final class JwtCodec {
      *     program signed it
      * @param grants the token's permissions; if empty, all those of the issuer
      */
-    record Claims(String subject, String issuer, List<PermissionGrant> grants, long issuedMillis, long expiresMillis) {
+    record Claims(
+            String subject,
+            String issuer,
+            List<PermissionGrant> grants,
+            long issuedMillis,
+            long expiresMillis,
+            long lastRevocationMillis) {
         /** The expiry time plus the tolerated clock skew, in epoch milliseconds. */
         long acceptedUntilMillis() {
             return expiresMillis + TimeUnit.SECONDS.toMillis(SKEW_SECONDS_MAX);
         }
 
         TokenClaims identifying() {
-            return new TokenClaims(issuer, subject, issuedMillis, expiresMillis);
+            return new TokenClaims(issuer, subject, issuedMillis, expiresMillis, lastRevocationMillis);
         }
     }
 
@@ -122,7 +131,8 @@ public final class JwtCodec {
      *
      * @throws SynapException INVALID_ARGUMENT if the subject or the lifetime is not allowed, or the grants are too long
      */
-    String sign(String subject, String issuer, List<PermissionGrant> grants, long issuedMillis, long ttlSeconds) {
+    String sign(
+            String subject, String issuer, List<PermissionGrant> grants, long lastRevocationMillis, long ttlSeconds) {
         checkSubjectAndTtl(subject, ttlSeconds);
         JsonObject claims = new JsonObject()
                 .put(SUBJECT, subject)
@@ -132,7 +142,10 @@ public final class JwtCodec {
             claims.put(ISSUER, issuer);
         }
         if (!grants.isEmpty()) {
-            claims.put(GRANTS, AccountJson.grants(grants)).put(ISSUED_MILLIS, issuedMillis);
+            claims.put(GRANTS, AccountJson.grants(grants)).put(ISSUED_MILLIS, clock.millis());
+            if (lastRevocationMillis != 0) {
+                claims.put(LAST_REVOCATION_MILLIS, lastRevocationMillis);
+            }
         }
         String token = encode(claims);
         if (token.length() > PLAIN_TOKEN_CHARS_MAX) {
@@ -185,7 +198,8 @@ public final class JwtCodec {
                     issuer == null ? "" : issuer,
                     issuer == null || claims.has(GRANTS) ? TokenGrantsJson.read(claims, GRANTS) : List.of(),
                     claims.has(ISSUED_MILLIS) ? claims.integer(ISSUED_MILLIS) : TimeUnit.SECONDS.toMillis(issued),
-                    TimeUnit.SECONDS.toMillis(expires));
+                    TimeUnit.SECONDS.toMillis(expires),
+                    claims.has(LAST_REVOCATION_MILLIS) ? claims.integer(LAST_REVOCATION_MILLIS) : 0);
         } catch (SynapException e) {
             throw e.code() == ErrorCode.WRONG_CREDENTIALS ? e : invalidToken(String.valueOf(e.getMessage()));
         }

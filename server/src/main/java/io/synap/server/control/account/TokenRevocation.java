@@ -5,10 +5,11 @@ import io.synap.server.core.security.TokenClaims;
 /**
  * Revokes the tokens that one issuer has issued for one user. Immutable. Times are epoch milliseconds.
  *
- * @param issuedUntilMillis later tokens stay valid
+ * @param issuedUntilMillis the time of the revocation; later tokens stay valid
+ * @param skewMillis the {@link IssuerClockSkew} on the node that has revoked the tokens
  * @param expiresMillis when the revoked tokens have expired, so that the record can be deleted
  */
-record TokenRevocation(long issuedUntilMillis, long expiresMillis) {
+record TokenRevocation(long issuedUntilMillis, long skewMillis, long expiresMillis) {
     static final String RECORD_PREFIX = "revocation/";
 
     /** The name is a hash, so that its length is bounded. An issuer ID has no control characters. */
@@ -16,7 +17,10 @@ record TokenRevocation(long issuedUntilMillis, long expiresMillis) {
         return RECORD_PREFIX + SecretHashes.sha256(issuer + "\n" + subject);
     }
 
-    boolean revokes(TokenClaims token, long nowMillis) {
-        return token.issuedMillis() <= issuedUntilMillis && nowMillis < expiresMillis;
+    /** A token whose signer knew this revocation is later than it, whatever the clocks say. */
+    boolean revokes(TokenClaims token, long localSkewMillis, long nowMillis) {
+        return token.lastRevocationMillis() < issuedUntilMillis
+                && token.issuedMillis() <= issuedUntilMillis + Math.max(skewMillis, localSkewMillis)
+                && nowMillis < expiresMillis;
     }
 }

@@ -6,8 +6,10 @@ package io.synap.server.core.security;
  * @param issuer the issuer ID of an account, {@link #PROVIDER} or {@link #SECRET}
  * @param issuedMillis 0 if the token does not state it
  * @param expiresMillis without the tolerated clock skew
+ * @param lastRevocationMillis the time of the user's last revocation that the signer knew; 0 for none
  */
-public record TokenClaims(String issuer, String subject, long issuedMillis, long expiresMillis) {
+public record TokenClaims(
+        String issuer, String subject, long issuedMillis, long expiresMillis, long lastRevocationMillis) {
     /** The issuer of the identity provider's tokens. */
     public static final String PROVIDER = "oidc/default";
 

@@ -316,7 +316,7 @@ class TokenRenewalTest {
 
         assertThat(server.accounts().directory().revocations().values())
                 .extracting(each -> Duration.ofMillis(each.expiresMillis() - each.issuedUntilMillis()))
-                .containsOnly(Duration.ofDays(1).plusSeconds(30));
+                .containsOnly(Duration.ofDays(1).plusSeconds(60));
     }
 
     @Test
@@ -345,7 +345,7 @@ class TokenRenewalTest {
                         .revokeTokens(AccountFixture.TEST, "", user, 10)
                         .toCompletableFuture()
                         .join();
-                lab.clock.advance(Duration.ofMinutes(1));
+                lab.clock.advance(Duration.ofMinutes(2));
             }
 
             assertThat(lab.accounts.directory().revocations())
