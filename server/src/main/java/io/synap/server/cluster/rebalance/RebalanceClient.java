@@ -14,6 +14,7 @@ import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Sends requests to the {@link RebalanceCoordinator} from any member. Thread-safe. Its methods block, and retry during
@@ -37,25 +38,26 @@ public final class RebalanceClient {
      * @param isDryRun whether to plan only
      */
     public Rebalance start(List<Integer> drainedGroups, boolean isDryRun) throws IOException {
-        return call(RebalanceRpcs.START, new StartRebalanceRequest(drainedGroups, isDryRun));
+        return call(RebalanceRpcs.START, new StartRebalanceRequest(drainedGroups, isDryRun), /* isWrite= */ !isDryRun);
     }
 
     /** The running or the last rebalance. */
     public Rebalance status() throws IOException {
-        return call(RebalanceRpcs.STATUS, NoBody.INSTANCE);
+        return call(RebalanceRpcs.STATUS, NoBody.INSTANCE, /* isWrite= */ false);
     }
 
     /** Cancels the running rebalance; its current migration still finishes. */
     public Rebalance cancel() throws IOException {
-        return call(RebalanceRpcs.CANCEL, NoBody.INSTANCE);
+        return call(RebalanceRpcs.CANCEL, NoBody.INSTANCE, /* isWrite= */ true);
     }
 
-    private <Q> Rebalance call(ShardGroupRpc<Q, Rebalance> rpc, Q request) throws IOException {
+    private <Q> Rebalance call(ShardGroupRpc<Q, Rebalance> rpc, Q request, boolean isWrite) throws IOException {
         ClusterScheduler scheduler = clientFactory.node().scheduler();
         Deadline deadline = scheduler.deadline(ELECTION_TIMEOUT);
+        AtomicBoolean mayHaveWritten = new AtomicBoolean();
         while (true) {
             try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
-                return coordinator.call(rpc, request);
+                return coordinator.call(rpc, request, _ -> mayHaveWritten.set(isWrite));
             } catch (RpcRefusedException e) {
                 ShardGroupTopology topology = clientFactory.node().groups();
                 if (topology.recognition().isCopy()
@@ -67,7 +69,9 @@ public final class RebalanceClient {
                         "a rebalance needs feature level " + rpc.featureLevel() + " in group 1; upgrade it");
             } catch (IOException e) {
                 if (!rpc.isRetryable() || deadline.isExpired() || !scheduler.trySleep(RETRY_DELAY)) {
-                    throw new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
+                    throw new SynapException(
+                            mayHaveWritten.get() ? ErrorCode.LEADER_LOST : ErrorCode.NO_LEADER,
+                            "group 1 does not answer: " + e.getMessage());
                 }
             }
         }

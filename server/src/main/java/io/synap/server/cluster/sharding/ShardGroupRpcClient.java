@@ -282,7 +282,11 @@ public final class ShardGroupRpcClient implements ScatterGather {
     @Override
     public <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException {
-        Retries retries = new Retries(timeoutMillis);
+        return callWithRetry(group, new Retries(timeoutMillis), rpc, request);
+    }
+
+    private <Q, R> R callWithRetry(IntSupplier group, Retries retries, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
+            throws InterruptedException {
         while (true) {
             R response = retries.call(group.getAsInt(), rpc, request);
             if (response != null) {
@@ -305,13 +309,15 @@ public final class ShardGroupRpcClient implements ScatterGather {
         if (isUnreachable) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
+        Retries retries = new Retries(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
         try {
-            R response = callWithRetry(
-                    () -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpc, request);
+            R response = callWithRetry(() -> topology.servingGroup(shard), retries, rpc, request);
             unreachableGroups.remove(owner);
             return response;
         } catch (SynapException e) {
-            if (e.code() == ErrorCode.NO_LEADER && owner != topology.ownGroup()) {
+            if (retries.isExpired()
+                    && retries.lastFailure.code() == ErrorCode.NO_LEADER
+                    && owner != topology.ownGroup()) {
                 unreachableGroups.add(owner);
             }
             throw e;
@@ -409,6 +415,12 @@ public final class ShardGroupRpcClient implements ScatterGather {
         /** The term of the leader to which the last attempt was sent; 0 before the first. */
         private long sentInTerm;
 
+        /** Whether the current attempt has got a connection to a leader. */
+        private boolean isSent;
+
+        /** Whether an attempt that is not idempotent was sent and got no response. */
+        private boolean mayHaveWritten;
+
         Retries(long timeoutMillis) {
             deadline = node.scheduler().deadline(Duration.ofMillis(timeoutMillis));
         }
@@ -425,10 +437,11 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 // An earlier attempt, or an earlier step of the caller, may have written already.
                 throw new SynapException(ErrorCode.LEADER_LOST);
             }
+            isSent = false;
             try {
                 return group == 0
                         ? null
-                        : ShardGroupRpcClient.this.call(group, rpc, request.get(), term -> checkTerm(rpc, term));
+                        : ShardGroupRpcClient.this.call(group, rpc, request.get(), term -> beforeSend(rpc, term));
             } catch (RpcRefusedException e) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, describeRefusal(group, rpc, e));
             } catch (IOException e) {
@@ -438,23 +451,38 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 if (!rpc.isRetryable()) {
                     throw lastFailure;
                 }
+                mayHaveWritten |= isSent && rpc.idempotence() != ShardGroupRpc.Idempotence.IDEMPOTENT;
             } catch (SynapException e) {
                 if (e.code() != ErrorCode.MOVED
                         && e.code() != ErrorCode.SHARD_MOVING
                         && e.code() != ErrorCode.NO_LEADER) {
-                    throw e;
+                    throw errorOfAllAttempts(e);
                 }
             }
             return null;
         }
 
-        private void checkTerm(ShardGroupRpc<?, ?> rpc, long term) {
+        /**
+         * Replaces an error that clients retry as not executed, if an attempt may have written. FEATURE_NOT_READY holds
+         * for earlier attempts too, because a feature level never decreases.
+         */
+        private SynapException errorOfAllAttempts(SynapException last) {
+            return mayHaveWritten
+                            && last.code().kind() == ErrorCode.Kind.UNAVAILABLE
+                            && last.code() != ErrorCode.FEATURE_NOT_READY
+                    ? new SynapException(
+                            ErrorCode.LEADER_LOST, last.getMessage() + "; the change may still take effect")
+                    : last;
+        }
+
+        private void beforeSend(ShardGroupRpc<?, ?> rpc, long term) {
             if (rpc.idempotence() == ShardGroupRpc.Idempotence.DEDUPLICATED_IN_TERM
                     && sentInTerm != 0
                     && sentInTerm != term) {
                 throw new SynapException(ErrorCode.LEADER_LOST);
             }
             sentInTerm = term;
+            isSent = true;
         }
 
         private String describeRefusal(int group, ShardGroupRpc<?, ?> rpc, RpcRefusedException refusal) {
@@ -472,7 +500,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
         void sleepOrThrowIfExpired() throws InterruptedException {
             if (isExpired()) {
-                throw lastFailure;
+                throw errorOfAllAttempts(lastFailure);
             }
             node.scheduler().sleep(RETRY_DELAY);
         }

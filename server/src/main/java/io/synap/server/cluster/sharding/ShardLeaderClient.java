@@ -87,7 +87,7 @@ public final class ShardLeaderClient implements Closeable {
     }
 
     /** Like {@link #call(ShardGroupRpc, Object)}. {@code beforeSend} receives the leader's term, and may throw. */
-    <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request, LongConsumer beforeSend) throws IOException {
+    public <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request, LongConsumer beforeSend) throws IOException {
         if (guard != null) {
             guard.admit(targetGroup, rpc, this);
         }

@@ -58,7 +58,9 @@ public final class RemoteCommandClient {
         }
         AtomicBoolean wasSent = new AtomicBoolean();
         return groups.callOwner(
-                shard, CommandRpcs.EXECUTE, () -> wasSent.getAndSet(true) ? command.asRetry() : command);
+                shard,
+                command.mayWrite() ? CommandRpcs.EXECUTE : CommandRpcs.EXECUTE.asIdempotent(),
+                () -> wasSent.getAndSet(true) ? command.asRetry() : command);
     }
 
     static Value decode(byte[] result) {

@@ -54,12 +54,14 @@ public final class ScriptCacheBroadcast {
         RemoteCommand command = RemoteCommand.of(executor.currentReply(), "", arguments);
         // A pipelined script.evalsha must not overtake its script.load.
         call.holdLaterCommands();
-        call.await(PartialGather.start(topology, groups, CommandRpcs.EXECUTE, _ -> command, isFatal), parts -> {
-            Value merged = parts.responses().values().stream()
-                    .map(RemoteCommandClient::decode)
-                    .reduce(ownResult, (left, right) -> left.isNull() ? right : merge(left, right));
-            RemoteCommandClient.write(call.out(), merged);
-        });
+        call.await(
+                PartialGather.start(topology, groups, CommandRpcs.EXECUTE.asIdempotent(), _ -> command, isFatal),
+                parts -> {
+                    Value merged = parts.responses().values().stream()
+                            .map(RemoteCommandClient::decode)
+                            .reduce(ownResult, (left, right) -> left.isNull() ? right : merge(left, right));
+                    RemoteCommandClient.write(call.out(), merged);
+                });
         return true;
     }
 

@@ -73,6 +73,12 @@ public record ShardGroupRpc<Q, R>(
         return new ShardGroupRpc<>(name, idempotence, requestCodec, responseCodec, featureLevel, rule, hasErrorCode);
     }
 
+    /** Returns the declaration for requests that are safe to repeat, such as the reads of an RPC that can also write. */
+    public ShardGroupRpc<Q, R> asIdempotent() {
+        return new ShardGroupRpc<>(
+                name, Idempotence.IDEMPOTENT, requestCodec, responseCodec, featureLevel, admission, hasErrorCode);
+    }
+
     public ShardGroupRpc<Q, R> withoutErrorCode() {
         return new ShardGroupRpc<>(
                 name, idempotence, requestCodec, responseCodec, featureLevel, admission, /* hasErrorCode= */ false);

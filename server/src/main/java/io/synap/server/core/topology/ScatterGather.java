@@ -99,7 +99,7 @@ public interface ScatterGather {
      * @param group supplies the target group for each attempt; 0 while there is none
      * @param request called for each attempt
      * @throws SynapException NO_LEADER if there is no response within the timeout; LEADER_LOST if the outcome of an RPC
-     *     that is not retryable is unknown
+     *     that is not idempotent is unknown
      */
     <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException;
@@ -109,7 +109,7 @@ public interface ScatterGather {
      *
      * @param request called for each attempt
      * @throws SynapException NO_LEADER if there is no response in time; LEADER_LOST if the outcome of an RPC that is not
-     *     retryable is unknown
+     *     idempotent is unknown
      */
     <Q, R> R callOwner(int shard, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) throws InterruptedException;
 

@@ -554,6 +554,39 @@ class ClusterWideCommandsTest {
     }
 
     @Test
+    void unansweredWriteNeverEndsWithAnErrorThatPromisesNoChange() {
+        var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        var write = ShardGroupRpc.of("lost", Idempotence.DEDUPLICATED, RpcCodec.INT32, RpcCodec.NO_BODY);
+        var read = ShardGroupRpc.of("lost", Idempotence.IDEMPOTENT, RpcCodec.INT32, RpcCodec.NO_BODY);
+        client.registerHandler(write, attempt -> {
+            if (attempt == 0) {
+                throw new IOException("the response is lost");
+            }
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        });
+
+        assertThatThrownBy(() -> client.callWithRetry(() -> 1, 0, read, () -> 0))
+                .hasFieldOrPropertyWithValue("code", ErrorCode.NO_LEADER);
+        assertThatThrownBy(() -> client.callWithRetry(() -> 1, 10_000, write, () -> 1))
+                .hasFieldOrPropertyWithValue("code", ErrorCode.SHUTTING_DOWN);
+        assertThatThrownBy(() -> client.callWithRetry(() -> 1, 0, write, () -> 0))
+                .hasFieldOrPropertyWithValue("code", ErrorCode.LEADER_LOST);
+        assertThatThrownBy(() -> client.callWithRetry(() -> 1, 10_000, write, new AtomicInteger()::getAndIncrement))
+                .hasFieldOrPropertyWithValue("code", ErrorCode.LEADER_LOST);
+    }
+
+    @Test
+    @Tag("nightly")
+    void unansweredCancellationOfARebalanceHasAnUnknownOutcome() {
+        var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        client.registerHandler(RawRpc.named("cancel rebalance"), _ -> {
+            throw new IOException("the response is lost");
+        });
+
+        assertThat(groups.post(2, "/cluster/rebalance/cancel", "{}")).contains("LEADER_LOST");
+    }
+
+    @Test
     void refusalOfAnOlderGroupNamesTheFeatureLevelOfTheRpc() {
         var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         var rpc = RawRpc.named("future").sinceLevel(99);
