@@ -271,6 +271,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     /** Merges the match indexes of another member, and returns the result. */
     MatchIndexList mergeMatchIndexesAndCheckRollback(MatchIndexList received) {
+        group.cloneGuard().confirmOriginal();
         matchIndexes.merge(received);
         if (!matchIndexes.removalRecords().equals(savedRemovals)) {
             // The sender changes the configuration next, so save the reason for that change first. A failed write is

@@ -58,6 +58,9 @@ public final class RaftTermGuard {
         /** Returns false to reject a vote or pre-vote request. */
         boolean allowsVote(RequestVoteRequestProto request) throws IOException;
 
+        /** Called before this member sends a vote or pre-vote request. */
+        default void beforeVoteRequest() throws IOException {}
+
         /**
          * Intercepts the reply to this member's vote or pre-vote request. Returns false to turn it into a rejection.
          */
@@ -150,6 +153,9 @@ public final class RaftTermGuard {
 
     private RequestVoteReplyProto sendVoteRequest(GrpcServices transport, RequestVoteRequestProto request)
             throws IOException {
+        for (Listener listener : listeners) {
+            listener.beforeVoteRequest();
+        }
         RequestVoteReplyProto reply = transport.requestVote(request);
         for (Listener listener : listeners) {
             if (!listener.countsVote(request, reply)) {

@@ -54,6 +54,10 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
     private final TestNode node;
 
     InProcessRaftMember(List<ClusterMember> members, String name, Path folder) throws IOException {
+        this(members, name, folder, "127.0.0.1");
+    }
+
+    InProcessRaftMember(List<ClusterMember> members, String name, Path folder, String host) throws IOException {
         this.name = name;
         node = new TestNode(folder.resolve(name), watchedFiles(), TestNode.options(FsyncPolicy.OS), 1);
         log = new ReplicatedLog(node.log(), LOG, node.persistence().recovery().sequences(), 0);
@@ -61,7 +65,7 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
         consensus = RaftNode.start(
                 new RaftGroupClient(members, null),
                 name,
-                "127.0.0.1",
+                host,
                 false,
                 new VoterPromotion(new DiskFileStore(), folder.resolve(name), false, 0),
                 node.persistence().replicationStorage(1),
