@@ -11,6 +11,7 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Keeps a clone of a member from winning an election (design decision 135). Thread-safe.
@@ -64,9 +65,13 @@ final class ClonedMemberGuard implements RaftTermGuard.Listener {
         if (isConfirmed || !reply.getServerReply().getSuccess()) {
             return true;
         }
+        // The first round after a restart can precede the confirmation.
+        Deadline end = backoffEnd;
+        Level level = end != null && end.isExpired() ? Level.WARN : Level.INFO;
         backoffEnd = scheduler.deadline(BACKOFF);
-        LOG.info("this server cannot become the leader until another member has reached it; if this lasts, its address"
-                + " in cluster.nodes is unreachable, or this server is a clone");
+        LOG.atLevel(level)
+                .log("this server cannot become the leader until another member has reached it; if this lasts, its"
+                        + " address in cluster.nodes is unreachable, or this server is a clone");
         return false;
     }
 }

@@ -65,7 +65,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     /** The members whose match indexes have shown, since startup, that this member was not rolled back. */
     private final Set<RaftPeerId> rollbackCheckedWith = ConcurrentHashMap.newKeySet();
 
-    /** The rollback check in flight with each member. It completes with true if that member has responded. */
+    /** The exchange in flight with each member. It completes with true if that member has responded. */
     private final Map<RaftPeerId, CompletableFuture<Boolean>> exchanges = new ConcurrentHashMap<>();
 
     /** The last log index at the start; empty if the folder belonged to no cluster. */
@@ -146,9 +146,22 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     @Override
     public boolean allowsVote(RequestVoteRequestProto request) throws IOException {
         RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
+        if (request.getPreVote() && !isRollbackCheckDue(candidate)) {
+            confirmCandidate(candidate);
+        }
         ensureRollbackCheckedWith(candidate);
         return group.raftGroup().getPeer(candidate) == null
                 || request.getCandidateLastEntry().getIndex() >= matchIndexes.matchIndex(ClusterMember.name(candidate));
+    }
+
+    /**
+     * Sends match indexes to a candidate's address in the background. If the candidate has just restarted, its
+     * {@link ClonedMemberGuard} would otherwise wait for the next periodic check.
+     */
+    private void confirmCandidate(RaftPeerId candidate) {
+        if (group.raftGroup().getPeer(candidate) != null && !exchanges.containsKey(candidate)) {
+            group.scheduler().start("synap-candidate-check", () -> tryExchangeMatchIndexes(candidate));
+        }
     }
 
     /**

@@ -28,6 +28,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.ProtoUtils;
+import org.apache.ratis.util.function.CheckedFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,7 +144,7 @@ public final class RaftTermGuard {
     /** Returns a proxy of the transport that filters vote replies. The server must call this proxy. */
     GrpcServices wrap(GrpcServices transport) {
         InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
-            case "requestVote" -> sendVoteRequest(transport, (RequestVoteRequestProto) arguments[0]);
+            case "requestVote" -> sendVoteRequest((RequestVoteRequestProto) arguments[0], transport::requestVote);
             case "unguarded" -> transport;
             default -> delegate(transport, method, arguments);
         };
@@ -151,20 +152,24 @@ public final class RaftTermGuard {
                 GuardedTransport.class.getClassLoader(), new Class<?>[] {GuardedTransport.class}, handler);
     }
 
-    private RequestVoteReplyProto sendVoteRequest(GrpcServices transport, RequestVoteRequestProto request)
+    /** Sends a vote or pre-vote request. Every listener sees the reply, and each can turn it into a rejection. */
+    public RequestVoteReplyProto sendVoteRequest(
+            RequestVoteRequestProto request,
+            CheckedFunction<RequestVoteRequestProto, RequestVoteReplyProto, IOException> transport)
             throws IOException {
         for (Listener listener : listeners) {
             listener.beforeVoteRequest();
         }
-        RequestVoteReplyProto reply = transport.requestVote(request);
+        RequestVoteReplyProto reply = transport.apply(request);
+        boolean counts = true;
         for (Listener listener : listeners) {
-            if (!listener.countsVote(request, reply)) {
-                return reply.toBuilder()
+            counts &= listener.countsVote(request, reply);
+        }
+        return counts
+                ? reply
+                : reply.toBuilder()
                         .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
                         .build();
-            }
-        }
-        return reply;
     }
 
     private StartLeaderElectionReplyProto handleLeadershipTransfer(

@@ -59,7 +59,8 @@ final class ModelElection {
         outstanding++;
         member.process.spawn("raft-election", () -> {
             try {
-                RequestVoteReplyProto reply = (RequestVoteReplyProto) member.server.callPeer(peer, request);
+                RequestVoteReplyProto reply = member.server.options.termGuard().sendVoteRequest(request, sent ->
+                        (RequestVoteReplyProto) member.server.callPeer(peer, sent));
                 inRound.accept(() -> onReply(peer.getId(), reply));
             } catch (IOException e) {
                 inRound.accept(this::onCallEnded);
