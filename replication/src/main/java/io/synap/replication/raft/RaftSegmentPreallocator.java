@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftSegmentPreallocator {
     static final int FILL_BYTES = WalSegmentPreallocator.FILL_BYTES;
-    static final int STEP_BYTES = 1 << 20;
+
+    /** On a full disk, the rest of a step lets a leader append while it transfers its leadership. */
+    static final int STEP_BYTES = 4 << 20;
 
     private final Path directory;
     private @Nullable File segment;

@@ -70,21 +70,23 @@ final class RaftNodeTest {
             assertThat(segment).hasSize(firstStep);
 
             // All members ignore these entries, which no leader has executed.
-            byte[] entry = new byte[RaftSegmentPreallocator.STEP_BYTES / 2];
+            byte[] entry = new byte[RaftSegmentPreallocator.STEP_BYTES / 4];
             Arrays.fill(entry, (byte) 1);
-            for (int i = 0; i < 3; i++) {
+            for (int i = 0; i < 5; i++) {
                 member.consensus.propose(entry);
             }
             RaftLog raftLog = divisionOf(member).getRaftLog();
-            awaitTrue(() -> raftLog.getFlushIndex() == 3);
-            assertThat(segment.toFile().length()).isGreaterThan(firstStep + RaftSegmentPreallocator.STEP_BYTES);
+            awaitTrue(() -> raftLog.getFlushIndex() == 5);
+            assertThat(segment.toFile().length())
+                    .isBetween((long) RatisProperties.SEGMENT_BYTES_MAX - RaftSegmentPreallocator.FILL_BYTES, (long)
+                            RatisProperties.SEGMENT_BYTES_MAX);
 
             List<byte[]> stored = new ArrayList<>();
             RaftLogSegment.forEachEntry(
                     segment,
                     each -> stored.add(
                             each.getStateMachineLogEntry().getLogData().toByteArray()));
-            assertThat(stored).filteredOn(each -> Arrays.equals(each, entry)).hasSize(3);
+            assertThat(stored).filteredOn(each -> Arrays.equals(each, entry)).hasSize(5);
         }
     }
 
