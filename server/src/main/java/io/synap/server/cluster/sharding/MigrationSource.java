@@ -220,6 +220,8 @@ final class MigrationSource {
 
     private BeginShardResponse sendBeginRequest(long ownershipEpoch, boolean isLeaving, Shard shard)
             throws IOException {
+        // The target takes any delay after the request's timestamp for clock skew.
+        target.connectFor(MigrationRpcs.BEGIN_SHARD);
         return target.call(
                 MigrationRpcs.BEGIN_SHARD,
                 new BeginShardRequest(

@@ -88,12 +88,17 @@ public final class ShardLeaderClient implements Closeable {
 
     /** Like {@link #call(ShardGroupRpc, Object)}. {@code beforeSend} receives the leader's term, and may throw. */
     public <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request, LongConsumer beforeSend) throws IOException {
+        connectFor(rpc);
+        beforeSend.accept(leaderTerm);
+        return send(rpc, request);
+    }
+
+    /** Does the slow steps before an RPC: the guard's check and the discovery of the leader. */
+    void connectFor(ShardGroupRpc<?, ?> rpc) throws IOException {
         if (guard != null) {
             guard.admit(targetGroup, rpc, this);
         }
         var _ = connection();
-        beforeSend.accept(leaderTerm);
-        return send(rpc, request);
     }
 
     /** Fetches the status on behalf of the guard, without its check. This is safe, because the request is read-only. */

@@ -19,9 +19,11 @@ import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -84,6 +86,27 @@ final class MigrationSourceTest {
         committer.setPlacement(shard, leaving, new ShardPlacement(State.ARRIVING, 2, 1));
 
         assertThat(isWoken).isTrue();
+    }
+
+    /** The discovery waits for each member that does not answer. */
+    @Test
+    void slowDiscoveryOfTheTargetLeaderDoesNotCountAsClockSkew() throws Exception {
+        DataNode source = groups.node(1);
+        int shard = TestCluster.shardOf("moved");
+        RaftGroupClient raftClient = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(1))), null);
+        ShardLeaderClientFactory clients = new ShardLeaderClientFactory(source, raftClient);
+        Supplier<List<ClusterMember>> slowDiscovery = () -> {
+            assertThat(source.scheduler().trySleep(Duration.ofMillis(1_200))).isTrue();
+            return clients.members(2);
+        };
+
+        try (ShardLeaderClient target = new ShardLeaderClient(
+                raftClient, 2, slowDiscovery, clients::topology, ShardLeaderClientFactory.TIMEOUT)) {
+            ShardMigrationCommitter committer = new ShardMigrationCommitter(source);
+            new MigrationSource(source, groups.member(1).log(), committer, target, shard, 2).run();
+        }
+
+        assertThat(groups.node(2).engine().shard(shard).isServed()).isTrue();
     }
 
     private void raiseLevel(int level) {
