@@ -161,7 +161,7 @@ final class ConnectionFailover {
     void onLeadershipEnded() {
         // A follower that reloads its data also gets this call. If it has a link to the unchanged leader, its
         // transactions may still be open there, so they do not count as discarded.
-        if (tryContinueAfterLeaderChange(!connection.pipeline().hasLeaderLink())) {
+        if (tryContinueAfterLeaderChange(!connection.pipeline().hasActiveLeaderLink())) {
             forwardPathSubscription();
             Map.copyOf(leaderSubscriptions).forEach((name, request) -> {
                 ConnectionSubscriptionSink sink =

@@ -48,6 +48,9 @@ final class ForwardingLinkClient {
      */
     long closedShardMask;
 
+    /** Whether a request of the client has been sent. A replayed login does not count. */
+    boolean hasCarriedRequest;
+
     private final WebSocketConnection connection;
     private final ShardGroupForwarder forwarder;
     private final LeaderRouter router;

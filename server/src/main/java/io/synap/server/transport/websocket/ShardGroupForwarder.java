@@ -110,8 +110,10 @@ final class ShardGroupForwarder {
         return false;
     }
 
-    boolean hasLeaderLink() {
-        return links.containsKey(OWN_GROUP);
+    /** Whether a link to this group's leader has carried requests, and that leader has announced no handover. */
+    boolean hasActiveLeaderLink() {
+        ForwardingLinkClient link = links.get(OWN_GROUP);
+        return link != null && link.hasCarriedRequest && !link.isDraining();
     }
 
     boolean hasBarrierRequest() {
@@ -198,6 +200,7 @@ final class ShardGroupForwarder {
      * subscription of the handshake's URL needs it.
      */
     private void updateLinks() {
+        closeUnusedLeaderLinkAfterPromotion();
         for (ForwardingLinkClient link : List.copyOf(links.values())) {
             if (link.isDraining() && !hasRequestBefore(Long.MAX_VALUE, pending -> pending.link == link)) {
                 link.close();
@@ -208,6 +211,21 @@ final class ShardGroupForwarder {
                 && !connection.isClosing()
                 && getOrOpenLink(OWN_GROUP) == null) {
             scheduleRetry();
+        }
+    }
+
+    /**
+     * A link that was still connecting when this node became the leader has no further use. Its later
+     * loss would count as a failover of the transactions that run on this node.
+     */
+    private void closeUnusedLeaderLinkAfterPromotion() {
+        ForwardingLinkClient link = links.get(OWN_GROUP);
+        if (link != null
+                && !link.hasCarriedRequest
+                && !connection.endpoint().isFollower()
+                && failover().forwardedPathSubscription() == null) {
+            links.remove(OWN_GROUP);
+            link.close();
         }
     }
 
@@ -384,6 +402,7 @@ final class ShardGroupForwarder {
         }
         link.closedShardMask &= ~reopened;
         link.inFlightShardMask |= request.shards;
+        link.hasCarriedRequest = true;
         request.link = link;
         request.sentNanos = now;
         connection.endpoint().recordLinkEvent(MemberLinks.Event.FORWARDED);

@@ -363,8 +363,8 @@ final class WebSocketCommandPipeline {
         return forwarder;
     }
 
-    boolean hasLeaderLink() {
-        return forwarder != null && forwarder.hasLeaderLink();
+    boolean hasActiveLeaderLink() {
+        return forwarder != null && forwarder.hasActiveLeaderLink();
     }
 
     /**

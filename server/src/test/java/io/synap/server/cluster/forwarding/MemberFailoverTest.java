@@ -167,6 +167,33 @@ class MemberFailoverTest {
     }
 
     @Test
+    void linkThatWasStillConnectingAtPromotionDoesNotCloseWebSocketInNextTransfer() throws Exception {
+        String third = cluster.followers().getLast();
+        String step = "{'client_id':'promoted','key':'promoted'}";
+        FaultProxy proxy = cluster.proxyOf(follower);
+        // This write opens the member session, which a forwarding link needs.
+        cluster.call(follower, "kv.set", "{'key':'promoted','value':'7'}");
+        JsonWebSocketClient socket = cluster.socket(follower, "/ws");
+        int connections = proxy.accepted();
+        proxy.stall(FaultProxy.From.SERVER);
+        socket.send("transaction.multi", step);
+        Eventually.until(() -> proxy.accepted() > connections);
+        var drain = cluster.request(leader, "POST", "/cluster/drain", "{'to':'" + follower + "'}");
+        assertNext(socket, "started");
+
+        cluster.request(follower, "POST", "/cluster/drain", "{'to':'" + third + "'}")
+                .join();
+        drain.join();
+
+        for (String command : List.of("kv.incr", "transaction.exec")) {
+            assertThat(socket.ask(command, step).toString())
+                    .as(socket.closeReason())
+                    .contains("was discarded");
+        }
+        assertThat(cluster.call(third, "kv.get", "{'key':'promoted'}").asInt()).isEqualTo(7);
+    }
+
+    @Test
     void pipelinedTransactionsStayAtomicDuringLeadershipTransfers() throws Exception {
         List<JsonWebSocketClient> sockets = ThreeVoterCluster.VOTERS.stream()
                 .map(member -> cluster.socket(member, "/ws"))
@@ -180,16 +207,24 @@ class MemberFailoverTest {
                 Thread::startVirtualThread);
         int executed = 0;
 
-        while (!transfers.isDone()) {
-            for (String command : commands) {
-                sockets.forEach(
-                        each -> each.send(command, "{'client_id':'p" + sockets.indexOf(each) + "','key':'piped'}"));
+        try {
+            while (!transfers.isDone()) {
+                for (String command : commands) {
+                    sockets.forEach(
+                            each -> each.send(command, "{'client_id':'p" + sockets.indexOf(each) + "','key':'piped'}"));
+                }
+                for (int i = 0; i < sockets.size() * commands.size(); i++) {
+                    JsonWebSocketClient socket = sockets.get(i / commands.size());
+                    JsonNode reply = socket.next();
+                    assertThat(reply.toString())
+                            .as(socket.closeReason())
+                            .containsAnyOf("started", "queued", "results", "was discarded");
+                    executed += reply.path("payload").has("results") ? 100 : 0;
+                }
             }
-            for (int i = 0; i < sockets.size() * commands.size(); i++) {
-                JsonNode reply = sockets.get(i / commands.size()).next();
-                assertThat(reply.toString()).containsAnyOf("started", "queued", "results", "was discarded");
-                executed += reply.path("payload").has("results") ? 100 : 0;
-            }
+        } finally {
+            // Transfers that outlive a failure would disturb the next test.
+            transfers.exceptionally(_ -> null).join();
         }
 
         transfers.join();
