@@ -367,7 +367,7 @@ class SocketsAcrossGroupsTest {
 
             socket.ask("connection.auth", "{'token':'" + one + "'}");
 
-            assertThat(text(socket.next(), "/closed")).isEqualTo("4401");
+            assertThat(socket.next().toString()).contains("\"end\"", "NO_PERMISSION");
             Eventually.until(() -> join(client.rooms().stats("{l}two")).subscribers() == 0);
         }
     }
