@@ -27,6 +27,9 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
     /** The duration of each of the two warm-ups, as a multiple of the duration of one sample. */
     private static final int WARM_UP_SAMPLES = 20;
 
+    /** One client's latency follows the speed of a shared host, so the targets alternate several times in each round. */
+    private static final int ONE_CLIENT_TURNS = 5;
+
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
     private final BrokerThroughputBenchmark closedLoop;
 
@@ -37,8 +40,9 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        // A reversed order would give one target two consecutive starts, which could decide its median.
         for (int round = 1; round < env.rounds(); round++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, targets)) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
                 measureStart(env, target);
                 env.stopAll();
             }
@@ -60,19 +64,15 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
         for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
             measureFixedRate(env, target);
         }
-        for (int round = 0; round < env.rounds(); round++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, targets)) {
+        Duration turnDuration = env.settings().steady().dividedBy(ONE_CLIENT_TURNS);
+        for (int turn = 0; turn < env.rounds() * ONE_CLIENT_TURNS; turn++) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(turn, targets)) {
                 recordOneClient(
                         env,
                         target,
                         ".one-client",
                         "one client",
-                        closedLoop.runLoad(
-                                env,
-                                target,
-                                1,
-                                BrokerThroughputBenchmark.CONNECTION_WARM_UP,
-                                env.settings().steady()));
+                        closedLoop.runLoad(env, target, 1, BrokerThroughputBenchmark.CONNECTION_WARM_UP, turnDuration));
             }
         }
         synapCurve.report(
