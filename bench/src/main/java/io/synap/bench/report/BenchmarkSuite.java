@@ -286,7 +286,7 @@ public enum BenchmarkSuite {
           SET, etcd Put over gRPC; both clients are plain sockets with one thread each. The row fails unless the server
           has all keys. The *baseline build* is the Synap of `--against-home`. The same clusters then get 1,000 writes a
           second for 30 s, whose latency counts from the scheduled time, and last the writes of *one client*, in five
-          turns for each round.
+          turns of one second for each round.
         - Each round of *set* also starts a fresh cluster. It *serves* when all members are ready and one is the leader.
           One client writes for the *first 10 s* from then on. Each Synap build uses the AOT caches that it has.
         - The **warm-up** in *set* follows the first 10 s of the last fresh cluster, in windows of 4.5 seconds. The

@@ -30,6 +30,8 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
     /** One client's latency follows the speed of a shared host, so the targets alternate several times in each round. */
     private static final int ONE_CLIENT_TURNS = 5;
 
+    private static final Duration TURN_DURATION = Duration.ofSeconds(1);
+
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
     private final BrokerThroughputBenchmark closedLoop;
 
@@ -64,7 +66,6 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
         for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
             measureFixedRate(env, target);
         }
-        Duration turnDuration = env.settings().steady().dividedBy(ONE_CLIENT_TURNS);
         for (int turn = 0; turn < env.rounds() * ONE_CLIENT_TURNS; turn++) {
             for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(turn, targets)) {
                 recordOneClient(
@@ -72,7 +73,8 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
                         target,
                         ".one-client",
                         "one client",
-                        closedLoop.runLoad(env, target, 1, BrokerThroughputBenchmark.CONNECTION_WARM_UP, turnDuration));
+                        closedLoop.runLoad(
+                                env, target, 1, BrokerThroughputBenchmark.CONNECTION_WARM_UP, TURN_DURATION));
             }
         }
         synapCurve.report(
