@@ -56,6 +56,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     private final RoleListener roleListener;
     private final MemberStateMachine membership;
+    private final ClonedMemberGuard cloneGuard;
     private final MatchIndexes matchIndexes = new MatchIndexes();
     private final SpareNodeRegistry spares = new SpareNodeRegistry();
     private volatile @Nullable Task task;
@@ -88,6 +89,11 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         this.promotion = promotion;
         this.roleListener = roleListener;
         this.membership = membership;
+        this.cloneGuard = new ClonedMemberGuard(group.scheduler());
+    }
+
+    ClonedMemberGuard cloneGuard() {
+        return cloneGuard;
     }
 
     /**
@@ -284,7 +290,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     /** Merges the match indexes of another member, and returns the result. */
     MatchIndexList mergeMatchIndexesAndCheckRollback(MatchIndexList received) {
-        group.cloneGuard().confirmOriginal();
+        cloneGuard.confirmOriginal();
         matchIndexes.merge(received);
         if (!matchIndexes.removalRecords().equals(savedRemovals)) {
             // The sender changes the configuration next, so save the reason for that change first. A failed write is

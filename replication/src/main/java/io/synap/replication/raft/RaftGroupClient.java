@@ -84,7 +84,6 @@ public final class RaftGroupClient {
     private final TlsFailureLogger tlsFailures;
     private final RaftClientPool pool = new RaftClientPool();
     private final BootstrapGuard bootstrapGuard = new BootstrapGuard();
-    private final ClonedMemberGuard cloneGuard;
     private volatile RaftGroup raftGroup;
 
     /** Creates a client that uses Ratis and the system's clock. */
@@ -109,7 +108,6 @@ public final class RaftGroupClient {
         this.provider = provider;
         this.tlsFailures = logger;
         this.tls = tls;
-        this.cloneGuard = new ClonedMemberGuard(scheduler);
         this.clientFactory = clientFactory;
         // The random id becomes the cluster id only if this server bootstraps the cluster. Otherwise it is a
         // placeholder until the real id is known.
@@ -123,10 +121,6 @@ public final class RaftGroupClient {
                         .setAddress(member.address())
                         .build())
                 .toList();
-    }
-
-    ClonedMemberGuard cloneGuard() {
-        return cloneGuard;
     }
 
     List<ClusterMember> members() {

@@ -200,7 +200,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throws IOException {
         try {
             if (storedClusterId == null) {
-                termGuard.setListeners(group.cloneGuard(), earlyElection, monitor);
+                termGuard.setListeners(monitor.cloneGuard(), earlyElection, monitor);
                 server.start();
             } else {
                 // This guard restricts the member's vote if an incomplete last entry was removed from its log.
@@ -209,7 +209,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                         raftStorageDirectory(storage.directory(), storedClusterId),
                         server,
                         storedClusterId);
-                termGuard.setListeners(group.cloneGuard(), tornTail, earlyElection, monitor);
+                termGuard.setListeners(monitor.cloneGuard(), tornTail, earlyElection, monitor);
                 monitor.runStartupSafetyChecks(lastIndex);
                 server.start();
                 tornTail.onStarted();
@@ -344,7 +344,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                         shared,
                         new ReplicationHistory.Origin.Initial(),
                         manifest.history().startedMillis()))));
-        group.cloneGuard().confirmOriginal();
+        monitor.cloneGuard().confirmOriginal();
         addGroup(initialGroup);
     }
 

@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import static io.synap.replication.AwaitConditions.awaitTrue;
 import static io.synap.replication.raft.ScriptedFollower.LEADER;
 import static io.synap.replication.raft.ScriptedFollower.RIVAL;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -96,6 +97,17 @@ final class LateMemberTest extends NoOpRoleListener {
                         .getServerReply()
                         .getSuccess())
                 .isTrue();
+    }
+
+    @Test
+    void preVoteAfterTheRollbackCheckConfirmsTheCandidate() throws IOException {
+        var preVote = member.vote(1, FIRST).toBuilder().setPreVote(true).build();
+        var _ = member.guarded.requestVote(preVote);
+        assertThat(late.matchIndexExchanges).as("the rollback check").hasValue(1);
+
+        var _ = member.guarded.requestVote(preVote);
+
+        awaitTrue(() -> late.matchIndexExchanges.get() == 2);
     }
 
     @Test

@@ -49,6 +49,9 @@ final class ScriptedFollower extends BaseStateMachine {
     /** How often another member has asked whether this one suspects the leader. */
     final AtomicInteger asked = new AtomicInteger();
 
+    /** How often another member has sent its match indexes. */
+    final AtomicInteger matchIndexExchanges = new AtomicInteger();
+
     /** A flush or a truncation ends only when this is complete. */
     volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
 
@@ -161,6 +164,7 @@ final class ScriptedFollower extends BaseStateMachine {
     private MemberResponse respond(MemberRequest request) {
         MemberResponse.Builder response = MemberResponse.newBuilder();
         if (request.hasMatchIndexes()) {
+            matchIndexExchanges.incrementAndGet();
             return response.setMatchIndexes(matchIndexes.toProto()).build();
         }
         asked.incrementAndGet();
