@@ -6,6 +6,7 @@ import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.rebalance.RebalanceRpcs.StartRebalanceRequest;
 import io.synap.server.cluster.sharding.RpcRefusedException;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardLeaderClient;
 import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
 import io.synap.server.core.rpc.NoBody;
@@ -54,10 +55,13 @@ public final class RebalanceClient {
     private <Q> Rebalance call(ShardGroupRpc<Q, Rebalance> rpc, Q request, boolean isWrite) throws IOException {
         ClusterScheduler scheduler = clientFactory.node().scheduler();
         Deadline deadline = scheduler.deadline(ELECTION_TIMEOUT);
-        AtomicBoolean mayHaveWritten = new AtomicBoolean();
+        boolean mayHaveWritten = false;
         while (true) {
+            AtomicBoolean isSent = new AtomicBoolean();
             try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
-                return coordinator.call(rpc, request, _ -> mayHaveWritten.set(isWrite));
+                return coordinator.call(rpc, request, _ -> isSent.set(true));
+            } catch (SynapException e) {
+                throw ShardGroupRpcClient.errorOfAllAttempts(e, mayHaveWritten);
             } catch (RpcRefusedException e) {
                 ShardGroupTopology topology = clientFactory.node().groups();
                 if (topology.recognition().isCopy()
@@ -68,10 +72,11 @@ public final class RebalanceClient {
                         ErrorCode.FEATURE_NOT_READY,
                         "a rebalance needs feature level " + rpc.featureLevel() + " in group 1; upgrade it");
             } catch (IOException e) {
-                if (!rpc.isRetryable() || deadline.isExpired() || !scheduler.trySleep(RETRY_DELAY)) {
-                    throw new SynapException(
-                            mayHaveWritten.get() ? ErrorCode.LEADER_LOST : ErrorCode.NO_LEADER,
-                            "group 1 does not answer: " + e.getMessage());
+                mayHaveWritten |= isWrite && isSent.get();
+                if (deadline.isExpired() || !scheduler.trySleep(RETRY_DELAY)) {
+                    throw ShardGroupRpcClient.errorOfAllAttempts(
+                            new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage()),
+                            mayHaveWritten);
                 }
             }
         }

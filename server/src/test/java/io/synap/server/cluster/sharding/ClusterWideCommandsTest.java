@@ -587,6 +587,21 @@ class ClusterWideCommandsTest {
     }
 
     @Test
+    void refusedRetryOfAnUnansweredCancellationHasAnUnknownOutcome() {
+        var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        AtomicInteger attempts = new AtomicInteger();
+        client.registerHandler(RawRpc.named("cancel rebalance"), _ -> {
+            if (attempts.getAndIncrement() == 0) {
+                throw new IOException("the response is lost");
+            }
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        });
+
+        assertThat(groups.post(2, "/cluster/rebalance/cancel", "{}")).contains("LEADER_LOST");
+        assertThat(groups.post(2, "/cluster/rebalance/cancel", "{}")).contains("SHUTTING_DOWN");
+    }
+
+    @Test
     void refusalOfAnOlderGroupNamesTheFeatureLevelOfTheRpc() {
         var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         var rpc = RawRpc.named("future").sinceLevel(99);
