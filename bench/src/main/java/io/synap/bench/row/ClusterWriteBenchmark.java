@@ -11,7 +11,10 @@ import io.synap.bench.row.BrokerThroughputBenchmark.Spec;
 import io.synap.bench.server.BenchServer;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -66,16 +69,8 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
         for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
             measureFixedRate(env, target);
         }
-        for (int turn = 0; turn < env.rounds() * ONE_CLIENT_TURNS; turn++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(turn, targets)) {
-                recordOneClient(
-                        env,
-                        target,
-                        ".one-client",
-                        "one client",
-                        closedLoop.runLoad(
-                                env, target, 1, BrokerThroughputBenchmark.CONNECTION_WARM_UP, TURN_DURATION));
-            }
+        for (int round = 0; round < env.rounds(); round++) {
+            measureOneClient(env);
         }
         synapCurve.report(
                 env,
@@ -100,23 +95,42 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
                 target,
                 ".first-seconds",
                 "one client, first 10 s",
-                closedLoop.runLoad(env, target, 1, Duration.ZERO, scaled(env, FIRST_SECONDS)));
+                List.of(closedLoop.runLoad(env, target, 1, Duration.ZERO, scaled(env, FIRST_SECONDS))));
     }
 
     /** A single client gains nothing from group commit, and so sees the full commit latency. */
+    private void measureOneClient(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        Map<BenchmarkTarget<?>, List<BrokerLoadGenerator.Outcome>> turns = new LinkedHashMap<>();
+        for (int turn = 0; turn < ONE_CLIENT_TURNS; turn++) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(turn, targets)) {
+                BrokerLoadGenerator.Outcome outcome =
+                        closedLoop.runLoad(env, target, 1, BrokerThroughputBenchmark.CONNECTION_WARM_UP, TURN_DURATION);
+                turns.computeIfAbsent(target, _ -> new ArrayList<>()).add(outcome);
+            }
+        }
+        turns.forEach((target, outcomes) -> recordOneClient(env, target, ".one-client", "one client", outcomes));
+    }
+
+    /** Records the turns as one sample, because a single turn has too few writes for a p99. */
     private static void recordOneClient(
             BenchmarkEnvironment env,
             BenchmarkTarget<?> target,
             String idSuffix,
             String title,
-            BrokerLoadGenerator.Outcome outcome) {
-        double p50 = LatencyPercentile.P50.millis(outcome.confirmNanos());
+            List<BrokerLoadGenerator.Outcome> turns) {
+        Histogram latencies = turns.getFirst().confirmNanos().copy();
+        turns.stream().skip(1).forEach(turn -> latencies.add(turn.confirmNanos()));
+        double cpuMicros = turns.stream()
+                .mapToDouble(
+                        turn -> turn.cost().serverMicros() * turn.confirmNanos().getTotalCount())
+                .sum();
+        double p50 = LatencyPercentile.P50.millis(latencies);
         env.versusPeers(ID + idSuffix + ".p50", title + ", p50", "ms").add(target.name(), p50);
         env.versusPeers(ID + idSuffix + ".p99", title + ", p99", "ms")
                 .unguarded()
-                .add(target.name(), LatencyPercentile.P99.millis(outcome.confirmNanos()));
+                .add(target.name(), LatencyPercentile.P99.millis(latencies));
         env.versusPeers(ID + idSuffix + ".cpu", title, "µs CPU/op")
-                .add(target.name(), outcome.cost().serverMicros());
+                .add(target.name(), cpuMicros / latencies.getTotalCount());
         env.printProgress("%-16s %s: p50 %.2f ms", target.name(), title, p50);
     }
 
