@@ -43,6 +43,7 @@ final class RunServerCommand implements Callable<Integer> {
         LoggingSetup.start(loaded.config().withListener().logging(), ServerVersion.current());
         // Register the handler first: an unhandled SIGHUP would kill the server while it loads its data.
         SighupHandler.install(this::running);
+        CompilerThreadPriority.lowerIfConfigured();
         SynapServer server = start(loaded);
         running = server;
         RetainedHeapLimit.watch(loaded.config().cluster().enabled(), RequestHeapBudget.GLOBAL::reservedBytes);
