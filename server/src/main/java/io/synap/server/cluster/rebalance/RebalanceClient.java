@@ -6,7 +6,6 @@ import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.rebalance.RebalanceRpcs.StartRebalanceRequest;
 import io.synap.server.cluster.sharding.RpcRefusedException;
-import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardLeaderClient;
 import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
 import io.synap.server.core.rpc.NoBody;
@@ -61,8 +60,11 @@ public final class RebalanceClient {
             try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
                 return coordinator.call(rpc, request, _ -> isSent.set(true));
             } catch (SynapException e) {
-                throw ShardGroupRpcClient.errorOfAllAttempts(e, mayHaveWritten);
+                throw mayHaveWritten ? unknownOutcome(e) : e;
             } catch (RpcRefusedException e) {
+                if (mayHaveWritten) {
+                    throw unknownOutcome(e);
+                }
                 ShardGroupTopology topology = clientFactory.node().groups();
                 if (topology.recognition().isCopy()
                         || topology.supportsLevel(ShardGroupTopology.FIRST, rpc.featureLevel())) {
@@ -74,11 +76,19 @@ public final class RebalanceClient {
             } catch (IOException e) {
                 mayHaveWritten |= isWrite && isSent.get();
                 if (deadline.isExpired() || !scheduler.trySleep(RETRY_DELAY)) {
-                    throw ShardGroupRpcClient.errorOfAllAttempts(
-                            new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage()),
-                            mayHaveWritten);
+                    throw mayHaveWritten
+                            ? unknownOutcome(e)
+                            : new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
                 }
             }
         }
+    }
+
+    /** The coordinator validates each attempt anew, so no error of a retry proves that the original had no effect. */
+    private static SynapException unknownOutcome(Exception last) {
+        return new SynapException(
+                ErrorCode.LEADER_LOST,
+                "group 1 did not answer, and the request may still take effect; the last attempt ended with: "
+                        + last.getMessage());
     }
 }

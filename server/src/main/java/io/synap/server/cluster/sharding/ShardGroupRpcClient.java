@@ -407,18 +407,6 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 .toArray();
     }
 
-    /**
-     * Replaces an error that clients retry as not executed, if an attempt may have written. FEATURE_NOT_READY holds for
-     * earlier attempts too, because a feature level never decreases.
-     */
-    public static SynapException errorOfAllAttempts(SynapException last, boolean mayHaveWritten) {
-        return mayHaveWritten
-                        && last.code().kind() == ErrorCode.Kind.UNAVAILABLE
-                        && last.code() != ErrorCode.FEATURE_NOT_READY
-                ? new SynapException(ErrorCode.LEADER_LOST, last.getMessage() + "; the change may still take effect")
-                : last;
-    }
-
     /** The retry state of one request or job: its deadline and its last failure. */
     private final class Retries implements Shards {
         private final Deadline deadline;
@@ -468,10 +456,23 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 if (e.code() != ErrorCode.MOVED
                         && e.code() != ErrorCode.SHARD_MOVING
                         && e.code() != ErrorCode.NO_LEADER) {
-                    throw errorOfAllAttempts(e, mayHaveWritten);
+                    throw errorOfAllAttempts(e);
                 }
             }
             return null;
+        }
+
+        /**
+         * Replaces an error that clients retry as not executed, if an attempt may have written. FEATURE_NOT_READY holds
+         * for earlier attempts too, because a feature level never decreases.
+         */
+        private SynapException errorOfAllAttempts(SynapException last) {
+            return mayHaveWritten
+                            && last.code().kind() == ErrorCode.Kind.UNAVAILABLE
+                            && last.code() != ErrorCode.FEATURE_NOT_READY
+                    ? new SynapException(
+                            ErrorCode.LEADER_LOST, last.getMessage() + "; the change may still take effect")
+                    : last;
         }
 
         private void beforeSend(ShardGroupRpc<?, ?> rpc, long term) {
@@ -499,7 +500,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
         void sleepOrThrowIfExpired() throws InterruptedException {
             if (isExpired()) {
-                throw errorOfAllAttempts(lastFailure, mayHaveWritten);
+                throw errorOfAllAttempts(lastFailure);
             }
             node.scheduler().sleep(RETRY_DELAY);
         }

@@ -594,11 +594,11 @@ class ClusterWideCommandsTest {
             if (attempts.getAndIncrement() == 0) {
                 throw new IOException("the response is lost");
             }
-            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+            throw new SynapException(ErrorCode.CLUSTER_REFUSED);
         });
 
         assertThat(groups.post(2, "/cluster/rebalance/cancel", "{}")).contains("LEADER_LOST");
-        assertThat(groups.post(2, "/cluster/rebalance/cancel", "{}")).contains("SHUTTING_DOWN");
+        assertThat(groups.post(2, "/cluster/rebalance/cancel", "{}")).contains("CLUSTER_REFUSED");
     }
 
     @Test
