@@ -70,7 +70,7 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
             measureFixedRate(env, target);
         }
         for (int round = 0; round < env.rounds(); round++) {
-            measureOneClient(env);
+            measureOneClient(env, round);
         }
         synapCurve.report(
                 env,
@@ -99,10 +99,10 @@ public final class ClusterWriteBenchmark implements BenchmarkScenario {
     }
 
     /** A single client gains nothing from group commit, and so sees the full commit latency. */
-    private void measureOneClient(BenchmarkEnvironment env) throws IOException, InterruptedException {
+    private void measureOneClient(BenchmarkEnvironment env, int round) throws IOException, InterruptedException {
         Map<BenchmarkTarget<?>, List<BrokerLoadGenerator.Outcome>> turns = new LinkedHashMap<>();
         for (int turn = 0; turn < ONE_CLIENT_TURNS; turn++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(turn, targets)) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round + turn, targets)) {
                 BrokerLoadGenerator.Outcome outcome =
                         closedLoop.runLoad(env, target, 1, BrokerThroughputBenchmark.CONNECTION_WARM_UP, TURN_DURATION);
                 turns.computeIfAbsent(target, _ -> new ArrayList<>()).add(outcome);
