@@ -18,8 +18,8 @@ import org.slf4j.event.Level;
  *
  * <p>A clone can send RPCs as the member, but receives none, because the member's address leads to the original. So a
  * process counts no vote until it has received an append, a vote request or match indexes. A member without a leader
- * sends the last two periodically, and a voter sends match indexes when it receives a pre-vote request. A restart within
- * the process needs another confirmation.
+ * sends the last two periodically, and a voter sends match indexes when it receives a pre-vote request. A restart
+ * within the process needs another confirmation.
  */
 final class ClonedMemberGuard implements RaftTermGuard.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ClonedMemberGuard.class);

@@ -7,6 +7,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lowers the scheduling priority of the C2 compiler, which otherwise delays the hand-offs of a commit (design decision 132).
- * The JVM's own option would lower that of C1 too. This works only on Linux, where each thread has its own nice value.
- * Stateless.
+ * Lowers the scheduling priority of the C2 compiler, which otherwise delays the hand-offs of a commit (design decision
+ * 132). The JVM's own option would lower that of C1 too. This works only on Linux, where each thread has its own nice
+ * value. Stateless.
  */
 final class CompilerThreadPriority {
     private static final Logger LOG = LoggerFactory.getLogger(CompilerThreadPriority.class);
@@ -46,7 +47,7 @@ final class CompilerThreadPriority {
             for (Path thread : threads) {
                 lowerIfC2(thread, increment);
             }
-        } catch (IOException e) {
+        } catch (IOException | DirectoryIteratorException e) {
             LOG.info("the C2 compiler keeps its priority: {}", e.toString());
         }
     }

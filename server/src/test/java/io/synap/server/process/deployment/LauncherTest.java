@@ -180,6 +180,17 @@ final class LauncherTest {
                 .endsWith("[1]");
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, true, true", "4, true, false", "3, false, false"})
+    void onlyAMemberWithFewCoresLowersThePriorityOfC2(int cores, String isMember, boolean lowers) throws Exception {
+        simulate(16_384, cores);
+
+        String flags =
+                run(Map.of("JAVA_HOME", folder.resolve("jdk").toString(), "SYNAP_CLUSTER_ENABLED", isMember), "server");
+
+        assertThat(flags.contains("-Dsynap.c2_nice=10")).as(flags).isEqualTo(lowers);
+    }
+
     @Test
     void rebuildingTheJvmStartupCacheDeletesTheOutdatedCacheForClusterMode() throws Exception {
         simulate(16_384, 2);
