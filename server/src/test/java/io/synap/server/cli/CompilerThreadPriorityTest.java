@@ -22,7 +22,8 @@ final class CompilerThreadPriorityTest {
 
     @Test
     void onlyC2GetsTheIncrementOnTopOfTheNiceValueOfTheProcess(@TempDir Path folder) throws IOException {
-        try (ServerProcess server = ServerProcess.start(List.of("nice", "-n", "1", "env", WITH_C2), folder.resolve("data"))) {
+        try (ServerProcess server =
+                ServerProcess.start(List.of("nice", "-n", "1", "env", WITH_C2), folder.resolve("data"))) {
             List<String> threads = niceValuesAndNames(server.pid());
             int nice = Integer.parseInt(threads.getFirst().split(" ", -1)[0]);
 
