@@ -6,6 +6,7 @@ import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.RaftProvider;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.DelayedQuorum;
+import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.replica.ReplicationPersistence;
@@ -103,7 +104,14 @@ public final class ServerInternals {
                 || config.replication().follow().isPresent()) {
             return SynapServer.start(loaded, clock, rules, tracing);
         }
-        return start(loaded, clock, rules, tracing, () -> Integer.MAX_VALUE, entry -> {});
+        SynapServer server = start(loaded, clock, rules, tracing, () -> Integer.MAX_VALUE, entry -> {});
+        // A leader commits the feature level that its members have confirmed.
+        FeatureLevel level = node(server).featureLevel();
+        if (!level.allows(FeatureLevel.MAX)) {
+            level.raise(FeatureLevel.MAX);
+            Eventually.until(() -> level.allows(FeatureLevel.MAX));
+        }
+        return server;
     }
 
     /**
