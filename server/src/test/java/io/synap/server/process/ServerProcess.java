@@ -78,12 +78,13 @@ public final class ServerProcess implements AutoCloseable {
             Process process = launch(before, classes, data, log, settings);
             CompletableFuture<String> ready =
                     CompletableFuture.supplyAsync(() -> readyLine(process.inputReader()), Thread::startVirtualThread);
-            String line = ready.get(START_SECONDS_MAX, TimeUnit.SECONDS);
+            String line = ready.completeOnTimeout("", START_SECONDS_MAX, TimeUnit.SECONDS).get();
             Matcher ports = READY.matcher(line);
             if (!ports.matches()) {
+                String threads = new ServerProcess(process, log, 0, 0).threadDump();
                 process.destroyForcibly().waitFor();
                 throw new IllegalStateException(
-                        "the server did not start, said '" + line + "':\n" + Files.readString(log));
+                        "the server did not start, said '" + line + "':\n" + Files.readString(log) + threads);
             }
             return new ServerProcess(process, log, Integer.parseInt(ports.group(1)), Integer.parseInt(ports.group(2)));
         } catch (Exception e) {
