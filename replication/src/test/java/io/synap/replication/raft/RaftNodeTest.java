@@ -72,11 +72,13 @@ final class RaftNodeTest {
             // All members ignore these entries, which no leader has executed.
             byte[] entry = new byte[RaftSegmentPreallocator.STEP_BYTES / 4];
             Arrays.fill(entry, (byte) 1);
-            for (int i = 0; i < 5; i++) {
-                member.consensus.propose(entry);
-            }
             RaftLog raftLog = divisionOf(member).getRaftLog();
-            awaitTrue(() -> raftLog.getFlushIndex() == 5);
+            // Each entry is flushed alone, because Ratis extends the file by the size of all buffered entries.
+            for (int i = 1; i <= 5; i++) {
+                long index = i;
+                member.consensus.propose(entry);
+                awaitTrue(() -> raftLog.getFlushIndex() == index);
+            }
             assertThat(segment.toFile().length())
                     .isBetween((long) RatisProperties.SEGMENT_BYTES_MAX - RaftSegmentPreallocator.FILL_BYTES, (long)
                             RatisProperties.SEGMENT_BYTES_MAX);
