@@ -251,12 +251,7 @@ public final class ConformanceAdapter {
                         item -> item instanceof RoomItem.Event<String> each
                                 ? each.event().value()
                                 : null);
-            case "watch" ->
-                listen(
-                        id,
-                        client,
-                        synap.kv().watch(key),
-                        item -> item instanceof KeyEvent.Written<String> each ? each.value() : null);
+            case "watch" -> listen(id, client, synap.kv().watch(key), ConformanceAdapter::textOf);
             case "subscribe" ->
                 listen(
                         id,
@@ -294,6 +289,14 @@ public final class ConformanceAdapter {
             }
         });
         return arguments;
+    }
+
+    /** A change without a value is not a gap. An increment has none if its shard has migrated since. */
+    private static @Nullable String textOf(KeyEvent<String> event) {
+        if (event instanceof KeyEvent.Missed<String>) {
+            return null;
+        }
+        return event instanceof KeyEvent.Written<String> written ? written.value() : "";
     }
 
     /** @param text returns null for an item that reports a gap */

@@ -78,7 +78,8 @@ public final class ServerProcess implements AutoCloseable {
             Process process = launch(before, classes, data, log, settings);
             CompletableFuture<String> ready =
                     CompletableFuture.supplyAsync(() -> readyLine(process.inputReader()), Thread::startVirtualThread);
-            String line = ready.completeOnTimeout("", START_SECONDS_MAX, TimeUnit.SECONDS).get();
+            String line = ready.completeOnTimeout("", START_SECONDS_MAX, TimeUnit.SECONDS)
+                    .get();
             Matcher ports = READY.matcher(line);
             if (!ports.matches()) {
                 String threads = new ServerProcess(process, log, 0, 0).threadDump();
