@@ -8,6 +8,7 @@ import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -245,10 +247,11 @@ class DeployedClusterTest {
         start(member, List.of("server"), environment);
     }
 
+    /** Returns an empty body while the port is closed, as it is when a deposed leader reloads its data. */
     private String body(int member, String path) {
         TestRequest request = TestRequest.to("http://" + address(member) + ":15500/api/v1/" + path)
                 .bearer(KEY);
-        return client.sendAsync(request).join().body();
+        return exchange(request).map(HttpResponse::body).orElse("");
     }
 
     private void assertThatItKeepsWrites() {
@@ -285,10 +288,14 @@ class DeployedClusterTest {
 
     /** Returns the HTTP status, or 0 if there is no response. */
     private int send(TestRequest request) {
+        return exchange(request).map(HttpResponse::statusCode).orElse(0);
+    }
+
+    private Optional<HttpResponse<String>> exchange(TestRequest request) {
         try {
-            return client.send(request, BodyHandlers.discarding()).statusCode();
+            return Optional.of(client.send(request, BodyHandlers.ofString()));
         } catch (IOException e) {
-            return 0;
+            return Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
