@@ -247,7 +247,7 @@ class DeployedClusterTest {
         start(member, List.of("server"), environment);
     }
 
-    /** Returns an empty body while the port is closed, as it is when a deposed leader reloads its data. */
+    /** Returns an empty body while the port is closed, as it is when a leader steps down and reloads its data. */
     private String body(int member, String path) {
         TestRequest request = TestRequest.to("http://" + address(member) + ":15500/api/v1/" + path)
                 .bearer(KEY);
