@@ -8,11 +8,11 @@ import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
+import io.synap.server.TestEventLoops;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
-import io.synap.server.config.ServerConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.core.command.AccessControl;
@@ -87,30 +87,16 @@ public final class ServerInternals {
 
     /** Starts a server that never has a {@link DelayedQuorum}. */
     public static SynapServer startWithClock(SynapConfig config, Clock clock) throws IOException {
-        return SynapServer.start(config, clock);
+        return SynapServer.start(TestEventLoops.applyTo(config), clock);
     }
 
     /** Starts a server, with a {@link DelayedQuorum} if {@code -Dsynap.majority=late} applies to it. */
     public static SynapServer start(SynapConfig config, Clock clock) throws IOException {
-        return start(withEventLoopsOfThisRun(config), clock, List.of(), TracingWiring.start(System.getenv()));
-    }
-
-    /** Applies {@code SYNAP_SERVER_TRANSPORT} and {@code SYNAP_SERVER_EVENT_LOOPS}, unless the test sets either. */
-    private static LoadedConfig withEventLoopsOfThisRun(SynapConfig config) {
-        LoadedConfig loaded = LoadedConfig.of(config);
-        Map<String, String> variables = new HashMap<>(System.getenv());
-        variables.keySet().retainAll(List.of("SYNAP_SERVER_TRANSPORT", "SYNAP_SERVER_EVENT_LOOPS"));
-        if (variables.isEmpty() || !config.server().equals(serverConfig(Map.of()))) {
-            return loaded;
-        }
-        ServerConfig server = serverConfig(variables);
-        return new LiveSettings(loaded)
-                .localConfigWith(
-                        Map.of("server.transport", server.transport(), "server.event_loops", server.eventLoops()));
-    }
-
-    private static ServerConfig serverConfig(Map<String, String> variables) {
-        return SynapConfig.load(null, variables, List.of()).server();
+        return start(
+                LoadedConfig.of(TestEventLoops.applyTo(config)),
+                clock,
+                List.of(),
+                TracingWiring.start(System.getenv()));
     }
 
     static SynapServer start(LoadedConfig loaded, Clock clock, List<AccessControl.Rule> rules, TracingWiring tracing)

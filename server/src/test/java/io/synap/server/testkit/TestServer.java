@@ -11,6 +11,7 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
+import io.synap.server.TestEventLoops;
 import io.synap.server.TestPorts;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.replica.ReplicationPersistence;
@@ -113,7 +114,8 @@ public final class TestServer implements AutoCloseable {
                 "persistence.dir=" + data,
                 "replication.name=" + data.getFileName()));
         all.addAll(List.of(settings));
-        return of(starter.start(SynapConfig.load(null, Map.of(), all))).restartOnRequest();
+        SynapConfig config = TestEventLoops.applyTo(SynapConfig.load(null, Map.of(), all));
+        return of(starter.start(config)).restartOnRequest();
     }
 
     /** Restarts the server whenever it requests that. It keeps only the ports that come from {@link TestPorts}. Call this at most once. */
