@@ -98,9 +98,8 @@ class HistoryComparisonTest {
 
     /** Calls an MCP tool. The words are its name, a room and an offset. */
     private static String callTool(UncachedHistoryServer server, String[] words) {
-        // A longer page can reach its soft size limit. It then ends with a slice, and slices differ between the tiers.
         Map<String, Object> arguments = words[0].equals("room_read")
-                ? Map.of("room", words[1], "from", words[2], "limit", 2)
+                ? Map.of("room", words[1], "from", words[2])
                 : Map.of("room", words[1], "event_offset", Long.valueOf(words[2]));
         JsonNode reply = McpClient.at(server.server.httpPort())
                 .ask("tools/call", Map.of("name", words[0], "arguments", arguments));

@@ -58,6 +58,26 @@ class HistoryReadsTest extends SealedRoomFixture {
         assertThat(server.call("GET n")).isEqualTo("3");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"SCREATE large", "SCREATE large MEMORYBYTES 1"})
+    void pageEndsWithTheEventThatReachesItsSizeLimit(String create) throws IOException {
+        int pageBytesMax = 8 * 1024 * 1024;
+        server.call(create);
+        for (int i = 0; i < 900; i++) {
+            server.call("XADD large * data " + "v".repeat(10_000));
+        }
+        UncachedHistoryServer.awaitSealed(server.node());
+
+        String read = "{'command':'stream.read','payload':{'room':'large','from':'0','limit':1000}}";
+        JsonNode page = server.ask("POST /command " + read).get("payload");
+
+        JsonNode events = page.get("data");
+        int eventBytes = events.get(events.size() - 1).toString().length();
+        assertThat(events.toString().length()).isBetween(pageBytesMax, pageBytesMax + eventBytes + 2);
+        assertThat(page.at("/metadata/more").asBoolean()).isTrue();
+        assertThat(page.at("/metadata/next_offset").asInt()).isEqualTo(events.size());
+    }
+
     @Test
     void transactionsAndScriptsCanReadOnDiskEventsAfterAWrite() throws IOException {
         for (String change : List.of("INCR n", "PUBLISH channel message", "CLIENT SETNAME name")) {

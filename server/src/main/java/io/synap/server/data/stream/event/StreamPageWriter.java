@@ -8,8 +8,8 @@ import io.synap.server.data.stream.StreamEventCopyBuffer;
 import java.util.function.Consumer;
 
 /**
- * Writes a page of a room's events in slices. A page that reaches its maximum size ends early. Events that are removed while
- * the page is written are missing in it. Confined to one event loop.
+ * Writes a page of a room's events in slices. A page ends early with the event that reaches its maximum size. Events that are
+ * removed while the page is written are missing in it. Confined to one event loop.
  */
 final class StreamPageWriter implements SlicedReplyWriter {
     private static final int SLICE_EVENTS = 64;
@@ -82,7 +82,7 @@ final class StreamPageWriter implements SlicedReplyWriter {
     @Override
     public boolean write(ResultEncoder out) {
         readNextSlice();
-        if (writeSlices(out, Math.min(BYTES_PER_ITERATION, bytesMax)) && bytes < bytesMax) {
+        if (writeSlices(out, BYTES_PER_ITERATION)) {
             return false;
         }
         footer.write(out, next, hasMore);
@@ -101,18 +101,19 @@ final class StreamPageWriter implements SlicedReplyWriter {
         footer.write(out, next, hasMore);
     }
 
-    /** Writes the slice that was read, and further ones up to a size or a cache miss; returns false after the last event. */
+    /** Writes the slice that was read, and further ones up to a size or a cache miss; returns false at the page's end. */
     private boolean writeSlices(ResultEncoder out, int sizeMax) {
-        int before = out.size();
+        long before = bytes;
         try {
-            while (writeSlice(out) && out.size() - before < sizeMax) {
+            writeSlice(out);
+            while (!isComplete() && bytes - before < sizeMax) {
                 readNextSlice();
+                writeSlice(out);
             }
         } catch (HistoryMissException e) {
             // Keep the output so far. The next iteration or page waits for the missing events.
         }
-        bytes += out.size() - before;
-        return hasMore && remaining > 0;
+        return !isComplete();
     }
 
     private void readNextSlice() {
@@ -120,15 +121,22 @@ final class StreamPageWriter implements SlicedReplyWriter {
         hasMore = adapter.readRangeIntoBatch(name, identity.epoch(), reverse, next, last, countMax, SLICE_BYTES) >= 0;
     }
 
-    /** Writes the events in the adapter's batch, and returns whether the page has more. */
-    private boolean writeSlice(ResultEncoder out) {
+    /** Writes the events in the adapter's batch, as far as they fit into the page. */
+    private void writeSlice(ResultEncoder out) {
         StreamEventCopyBuffer batch = adapter.batch();
-        for (int i = 0; i < batch.count(); i++) {
-            next = batch.offset(i) + (reverse ? -1 : 1);
-            eventWriter.write(out, identity, batch, i);
+        int written = 0;
+        for (; written < batch.count() && bytes < bytesMax; written++) {
+            int before = out.size();
+            next = batch.offset(written) + (reverse ? -1 : 1);
+            eventWriter.write(out, identity, batch, written);
+            bytes += out.size() - before;
         }
-        remaining -= batch.count();
+        hasMore |= written < batch.count();
+        remaining -= written;
         batch.clear();
-        return hasMore && remaining > 0;
+    }
+
+    private boolean isComplete() {
+        return !hasMore || remaining == 0 || bytes >= bytesMax;
     }
 }
