@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,8 +48,10 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private final LeaderTracker leadership;
     private final PublishGate gate;
 
-    /** Whether there was an election or a transfer since the last complete registration. */
+    /** Whether the leader has changed, or has aborted a transfer, since the last complete registration. */
     private final AtomicBoolean failoverSinceLastSync = new AtomicBoolean(true);
+
+    private final AtomicReference<String> lastLeader = new AtomicReference<>("");
 
     /** The time at which the leader last reported a full heap; null if it never has. */
     private volatile @Nullable Long heapFullReportedAtMillis;
@@ -75,7 +78,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         PubSubRelay relay = new PubSubRelay(pubSub, node, timeoutExecutor);
         pubSub.setRelay(relay);
         relay.start();
-        relay.leadership.onLeader(_ -> relay.failoverSinceLastSync.set(true));
+        relay.leadership.onLeader(relay::onLeader);
         node.onRoleChange(() -> {
             if (node.isNonLeaderMember()) {
                 relay.gate.becomeFollower();
@@ -85,6 +88,13 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
             relay.announceMembers();
             return new MemberSubscriber(pubSub, relay, link, currentLoop.get());
         });
+    }
+
+    /** A member that has lost contact can find the same leader again, which is no failover. */
+    private void onLeader(String name) {
+        if (!name.equals(lastLeader.getAndSet(name))) {
+            failoverSinceLastSync.set(true);
+        }
     }
 
     PublishGate gate() {

@@ -129,6 +129,15 @@ public final class SteppedMemberLinks implements AutoCloseable {
         nodes.get(leader).changeRole(ReplicationRole.PRIMARY);
     }
 
+    /** A member loses its link and its leader, and then finds the same leader again. */
+    public void rediscoverLeader(int member, int leader) {
+        LeaderTracker tracker = leadership(nodes.get(member));
+        cut(member);
+        tracker.setLeader(null);
+        tracker.setLeader("n" + leader);
+        link(member);
+    }
+
     /** The leader resigns, finds no successor, and leads again without an election. */
     public void abortHandover(int leader) {
         DataNode node = nodes.get(leader);

@@ -362,4 +362,12 @@ class PubSubRelayTest {
         cluster.deliver();
         assertThat(reader.got).containsExactly("lost link", "a");
     }
+
+    @Test
+    void followerThatFindsTheSameLeaderAgainReportsALostLinkInsteadOfAFailover() {
+        Reader reader = new Reader(1);
+        cluster.deliver();
+        cluster.rediscoverLeader(1, 0);
+        assertThat(reader.got).containsExactly("lost link");
+    }
 }
