@@ -29,11 +29,19 @@ final class ClusterReadiness {
     private final ReadinessGracePeriod leaderGrace;
     private final ReadinessGracePeriod shardsGrace;
 
-    /** @param clock on the scale of {@link System#nanoTime} */
-    ClusterReadiness(NodeStorage storage, LongSupplier clock) {
-        this.node = storage.node();
+    /** Whether this node has been up to date since its start. Before that, its subscribers and logins would wait. */
+    private volatile boolean hasCaughtUp;
+
+    /**
+     * Creates the probe of a node that has just started.
+     *
+     * @param log null on a spare
+     * @param clock on the scale of {@link System#nanoTime}
+     */
+    ClusterReadiness(DataNode node, @Nullable ReplicatedLog log, LongSupplier clock) {
+        this.node = node;
         this.leadership = Objects.requireNonNull(node.leaderTracker());
-        this.log = storage.replicatedLog();
+        this.log = log;
         this.clock = clock;
         this.leaderGrace = new ReadinessGracePeriod(clock);
         this.shardsGrace = new ReadinessGracePeriod(clock);
@@ -49,6 +57,9 @@ final class ClusterReadiness {
         // to its leader.
         boolean recentlyReachedShards = shardsGrace.observe(reachesShards || log == null);
         boolean recentlyHadLeader = leaderGrace.observe(!node.isNonLeaderMember() || leadership.otherLeader() != null);
+        if (!node.isNonLeaderMember() || leadership.hasLeaderContact()) {
+            hasCaughtUp = true;
+        }
         if (leadership.links().isReloading()) {
             return "loading";
         }
@@ -70,8 +81,9 @@ final class ClusterReadiness {
         if (!reachesShards && unlisted != 0) {
             return "group " + unlisted + " does not belong to the cluster; if it was removed, stop this node";
         }
-        return recentlyReachedShards
-                ? null
-                : "group " + groups.ownGroup() + " serves no shard, and no other group answers it";
+        if (!recentlyReachedShards) {
+            return "group " + groups.ownGroup() + " serves no shard, and no other group answers it";
+        }
+        return hasCaughtUp ? null : "this member is catching up with the leader";
     }
 }

@@ -125,7 +125,8 @@ final class HttpWiring implements ServerAdmin {
         this.replication = replication;
         this.cluster =
                 group == null ? null : new ClusterAdmin(group, config.cluster().node(), storage.node());
-        this.clusterReadiness = group == null ? null : new ClusterReadiness(storage, System::nanoTime);
+        this.clusterReadiness =
+                group == null ? null : new ClusterReadiness(storage.node(), storage.replicatedLog(), System::nanoTime);
         this.changeFeed = changeFeed;
         this.config = config;
         this.storage = storage;
