@@ -1,5 +1,6 @@
 package io.synap.bench.server;
 
+import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.system.ChildProcess;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RestartableSynapNode implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration READINESS_POLL = Duration.ofMillis(200);
 
     private final SynapLauncher synapLauncher;
     private final ServerLaunchOptions options;
@@ -56,6 +59,17 @@ public final class RestartableSynapNode implements AutoCloseable {
                 return false;
             }
         });
+    }
+
+    /** Waits until this node passes its readiness probe, for which a member must have caught up with the leader. */
+    public void awaitReadiness() throws IOException {
+        long deadline = System.nanoTime() + READY_TIMEOUT.toNanos();
+        while (!new BenchHttpClient(httpPort).get("/health").path("ready").asBoolean()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new MeasurementException(name() + " has not become ready:\n" + server().lastOutput());
+            }
+            LockSupport.parkNanos(READINESS_POLL.toNanos());
+        }
     }
 
     private void launch() throws IOException {

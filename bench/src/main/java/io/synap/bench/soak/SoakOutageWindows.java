@@ -6,7 +6,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The periods of planned server downtime. Times are those of {@link System#nanoTime}. Thread-safe. */
 final class SoakOutageWindows {
-    /** The time after an outage for clients to reconnect and for a member to catch up. */
+    /** The time after an outage for clients to reconnect. */
     private static final Duration RECOVERY = Duration.ofSeconds(8);
 
     private static final Duration BUSY_RECOVERY = Duration.ofSeconds(20);

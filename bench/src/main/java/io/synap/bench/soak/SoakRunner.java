@@ -170,6 +170,7 @@ public final class SoakRunner {
         }
         RestartableSynapNode.start(List.of(victim));
         var _ = RestartableSynapNode.awaitLeader(context.nodes());
+        victim.awaitReadiness();
         context.outages().end(System.nanoTime());
     }
 
