@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
@@ -174,6 +175,20 @@ class ClusterRespRelayTest {
                     .isEqualTo("[pong, ] [unsubscribe, news, 0] null");
         }
         assertThat(onLeader("PUBLISH news nobody")).isEqualTo("0");
+    }
+
+    @Test
+    void subscriberIsDisconnectedWhenItsMemberFindsTheSameLeaderAgain() throws IOException {
+        RespClient subscriber = connect(follower(), "SUBSCRIBE news");
+        LeaderTracker tracker = Objects.requireNonNull(node(follower()).leaderTracker());
+        LeaderTracker.Server sameLeader = Objects.requireNonNull(tracker.leader());
+
+        tracker.setLeader(null);
+        Eventually.until(() -> tracker.links().toLeader() == null);
+        tracker.setLeader(sameLeader.name());
+        tracker.add(sameLeader);
+
+        assertThatThrownBy(subscriber::receive).isInstanceOf(EOFException.class);
     }
 
     @Test
