@@ -62,13 +62,23 @@ public final class RestartableSynapNode implements AutoCloseable {
     }
 
     /** Waits until this node passes its readiness probe, for which a member must have caught up with the leader. */
-    public void awaitReadiness() throws IOException {
+    public void awaitReadiness() {
         long deadline = System.nanoTime() + READY_TIMEOUT.toNanos();
-        while (!new BenchHttpClient(httpPort).get("/health").path("ready").asBoolean()) {
+        while (!isReady()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new MeasurementException(name() + " has not become ready:\n" + server().lastOutput());
             }
             LockSupport.parkNanos(READINESS_POLL.toNanos());
+        }
+    }
+
+    private boolean isReady() {
+        try {
+            return new BenchHttpClient(httpPort).get("/health").path("ready").asBoolean();
+        } catch (IOException e) {
+            // A member closes its ports while it reloads its data, for example for a full sync.
+            requireAlive();
+            return false;
         }
     }
 

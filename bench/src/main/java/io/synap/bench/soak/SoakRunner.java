@@ -168,9 +168,12 @@ public final class SoakRunner {
         if (context.nodes().size() > 1) {
             Thread.sleep(MEMBER_DOWNTIME);
         }
+        long restartNanos = System.nanoTime();
         RestartableSynapNode.start(List.of(victim));
         var _ = RestartableSynapNode.awaitLeader(context.nodes());
         victim.awaitReadiness();
+        long readyMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - restartNanos);
+        progress.accept(victim.name() + " is ready " + readyMillis + " ms after its restart");
         context.outages().end(System.nanoTime());
     }
 
