@@ -103,7 +103,7 @@ class SlowClientTest {
             for (RawRespConnection each : slow) {
                 each.close();
             }
-            awaitBuffersAtMost(other, 0);
+            awaitBuffersAtMost(server, 0);
         }
     }
 
@@ -157,7 +157,7 @@ class SlowClientTest {
             for (RawRespConnection each : claiming) {
                 each.close();
             }
-            awaitBuffersAtMost(other, 0);
+            awaitBuffersAtMost(server, 0);
         }
     }
 
@@ -176,7 +176,7 @@ class SlowClientTest {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
                 return server.bufferLimitsExceeded() > 0;
             });
-            awaitBuffersAtMost(other, buffers / 2);
+            awaitBuffersAtMost(server, buffers / 2);
             for (RawRespConnection each : unfinished) {
                 each.close();
             }
@@ -201,24 +201,20 @@ class SlowClientTest {
             }
             client.send("KEYS *\r\n");
             Eventually.until(() -> server.server().buffers().isExceeded());
+            assertThat(other.call("INFO", "memory")).containsPattern("mem_clients_normal:[1-9]\\d{6,}\r\n");
             assertThat(client.reply()).startsWith("*20000\r\n");
             assertThat(server.bufferLimitsExceeded()).isZero();
             assertThat(other.call("KEYS", filler + "7")).isEqualTo("*1\r\n$1001\r\n" + filler + "7\r\n");
-            awaitBuffersAtMost(other, 0);
+            awaitBuffersAtMost(server, 0);
         }
     }
 
-    /** Polls until buffer usage is at most {@code bytesMax}. The test's timeout bounds the wait. */
-    private static void awaitBuffersAtMost(RawRespConnection other, long bytesMax) throws IOException {
-        long held = Long.MAX_VALUE;
-        while (held > bytesMax) {
-            held = other.call("INFO", "memory")
-                    .lines()
-                    .filter(line -> line.startsWith("mem_clients_normal:"))
-                    .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(':') + 1)))
-                    .findFirst()
-                    .orElseThrow();
-        }
+    /**
+     * Does not poll with INFO. On io_uring, writes complete asynchronously, so a reply counts until the next periodic
+     * check of its connection, and each INFO would report the reply before it.
+     */
+    private static void awaitBuffersAtMost(RespTestServer server, long bytesMax) {
+        Eventually.until(() -> server.server().buffers().usedBytes() <= bytesMax);
     }
 
     private static void unreadValues(String value) throws Exception {
