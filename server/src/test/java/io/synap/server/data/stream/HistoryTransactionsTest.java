@@ -76,15 +76,26 @@ class HistoryTransactionsTest extends SealedRoomFixture {
             assertThat(list(list(exec(own, "RENAME big b", "XRANGE b - +")).getLast())
                             .size())
                     .isEqualTo(events);
-            // The script cannot be suspended this often for one command.
-            String starts =
-                    IntStream.rangeClosed(1, 270).mapToObj(i -> "," + 3 * i).collect(Collectors.joining());
-            assertThat(own.eval("redis.call('INCR', 'n') local ids = {0" + starts
-                            + "} local command = {'XREAD', 'COUNT', 1, 'STREAMS'}"
-                            + " for i, id in ipairs(ids) do command[4 + i] = 'b' command[4 + #ids + i] = id end"
-                            + " return #redis.call(unpack(command))"))
-                    .isEqualTo(271L);
         }
+    }
+
+    /** Each retry repeats the earlier reads of the command, so the events are small. */
+    @Test
+    void scriptWaitsForTheDiskOnceOneCommandHasUsedUpItsRetries() throws IOException {
+        int reads = 270;
+        int eventsPerRead = 70; // More than one block of a history file, so that each read misses.
+        server.fill("long", reads * eventsPerRead);
+        String starts = IntStream.range(0, reads)
+                .mapToObj(i -> Integer.toString(i * eventsPerRead))
+                .collect(Collectors.joining(","));
+        long blockingLoads = server.node().history().blockingLoads();
+
+        assertThat(server.eval("redis.call('INCR', 'n') local ids = {" + starts
+                        + "} local command = {'XREAD', 'COUNT', 1, 'STREAMS'}"
+                        + " for i, id in ipairs(ids) do command[4 + i] = 'long' command[4 + #ids + i] = id end"
+                        + " return #redis.call(unpack(command))"))
+                .isEqualTo((long) reads);
+        assertThat(server.node().history().blockingLoads()).isGreaterThan(blockingLoads);
     }
 
     private static String ack(int from) {

@@ -18,6 +18,7 @@ import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -160,13 +161,22 @@ public final class UncachedHistoryServer implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits until all that is due is sealed, and only on disk. */
+    /** Waits until all that is due is sealed and durable. */
     public static void awaitSealed(DataNode node) {
         Eventually.until(() -> IntStream.range(0, HashSlots.SHARDS)
                         .noneMatch(shard ->
                                 node.engine().shard(shard).streams().history().isSealDue())
                 && store(node).unwrittenBytes() == 0);
         assertThat(node.engine().historyFiles()).isNotEmpty();
+    }
+
+    /** Whether a file can be read without the disk. Its writer releases the content shortly after the file is durable. */
+    boolean hasFileInMemory() {
+        try (Arena arena = Arena.ofConfined()) {
+            long target = arena.allocate(1).address();
+            return node().engine().historyFiles().keySet().stream()
+                    .anyMatch(fileId -> store().readIfInMemory(fileId, 0, 1, target));
+        }
     }
 
     /** Erases the removed events from one run of the room's shard; false if none has any. */
