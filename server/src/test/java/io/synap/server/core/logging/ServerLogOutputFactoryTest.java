@@ -18,6 +18,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
@@ -229,9 +230,11 @@ class ServerLogOutputFactoryTest {
                 "logging.files_bytes_max=200kb");
         long before = LoggingSetup.counts().written();
         logRandom(1000);
-        Eventually.until(() -> LoggingSetup.counts().written() == before + 1000);
+        Eventually.holds(() -> readUnlessRotating(file).contains("\"message\":\"999 "));
+        // The shared servers of other tests count their lines too.
+        Eventually.until(() -> LoggingSetup.counts().written() >= before + 1000);
         assertThat(Files.size(file)).isLessThan(80 << 10);
-        assertThat(Files.readString(file)).contains("\"message\":\"999 ").doesNotContain("planted");
+        assertThat(Files.readString(file)).doesNotContain("planted");
         // Another thread compresses the files.
         Eventually.until(() -> compressed(file).stream()
                 .allMatch(each -> each.getName().matches("synap\\.log\\.[0-9-]{10}\\.[0-9]+\\.gz")));
@@ -242,6 +245,15 @@ class ServerLogOutputFactoryTest {
         File last = compressed(file).getLast();
         try (InputStream lines = new GZIPInputStream(new FileInputStream(last))) {
             assertThat(new String(lines.readAllBytes(), StandardCharsets.UTF_8)).startsWith("{\"timestamp\":");
+        }
+    }
+
+    /** Returns an empty text between the rename of a full file and the creation of the next one. */
+    private static String readUnlessRotating(Path file) throws IOException {
+        try {
+            return Files.readString(file);
+        } catch (NoSuchFileException e) {
+            return "";
         }
     }
 
