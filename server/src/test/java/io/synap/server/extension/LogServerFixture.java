@@ -105,6 +105,8 @@ public final class LogServerFixture implements AutoCloseable {
                 // A stopped mining worker keeps its projects until its presence expires.
                 "presence.grace_millis=10",
                 "jobs.defaults_paused=true",
+                // A search that times out on a busy machine has a partial result.
+                "logs.search_timeout_millis=60000",
                 "replay.allowed_hosts=[127.0.0.1]",
                 "logs.allowed_ports=[0, 1024-65535]",
                 "logs.allowed_hosts=[127.0.0.1]",

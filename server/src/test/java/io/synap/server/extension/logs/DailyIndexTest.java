@@ -362,6 +362,7 @@ class DailyIndexTest {
                             "X-Scope-OrgID",
                             each.project())
                     .ok();
+            assertThat(answer.path("warnings").toString()).doesNotContain("partial");
             assertThat(answer.at("/data/result")).isNotEmpty();
             all.add(answer.at("/data/result").findValues("values").toString());
         }
