@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient.ErrorReply;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,16 +110,21 @@ public final class SealedRoom {
         Eventually.untilAskingRarely(() -> Long.valueOf(events.size()).equals(server.call("XLEN", name)));
         List<Object> expected = new ArrayList<>();
         events.forEach((id, seed) -> expected.add(List.of(id + "-0", List.of("v", value(seed)))));
-        // A member closes its connections when it restarts after a full sync.
+        // After a full sync, a member restarts. It closes its connections, and then redirects until it has caught up.
         AtomicReference<@Nullable Object> lastReply = new AtomicReference<>();
         Eventually.untilAskingRarely(() -> {
             lastReply.set(read(server));
-            return lastReply.get() != null;
+            return lastReply.get() != null && !isRoutingError(lastReply.get());
         });
         Object reply = lastReply.get();
         assertThat(expected.equals(reply))
                 .as("the events of %s, instead of %.300s", name, reply)
                 .isTrue();
+    }
+
+    private static boolean isRoutingError(@Nullable Object reply) {
+        return reply instanceof ErrorReply error
+                && (error.message().startsWith("MOVED ") || error.message().startsWith("CLUSTERDOWN "));
     }
 
     /** The names of the history files in a data directory, sorted. */
