@@ -6,6 +6,7 @@ import random
 import re
 import secrets
 from collections.abc import Awaitable, Callable, Coroutine
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 
 from adapter import Adapter
@@ -313,7 +314,9 @@ class Run:
             is_moving = isinstance(result, Error) and result.code.startswith("SHARD_MOVING")
             return not (is_moving and has_difference(deployment.topology, "retry"))
 
-        return await self._poll(lambda: server.command(command, arguments), is_final)
+        # A creation can have several steps. A migration between them gives LEADER_LOST, with an unknown outcome.
+        async with deployment.mover.lock if deployment.mover and "create" in command else nullcontext():
+            return await self._poll(lambda: server.command(command, arguments), is_final)
 
     async def do_until(self, command: str, /, **arguments: Json) -> Json:
         """Repeats `server` until the result is the expected one."""
