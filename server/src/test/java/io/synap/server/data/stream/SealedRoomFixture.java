@@ -39,7 +39,6 @@ abstract class SealedRoomFixture {
         server.node().history().setReadTimeoutMillis(60_000);
         server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
         server.fill("r", EVENTS);
-        Eventually.until(() -> !server.hasFileInMemory());
     }
 
     static String error(@Nullable Object reply) {

@@ -128,11 +128,12 @@ public final class UncachedHistoryServer implements AutoCloseable {
         return server.request("/api/v1" + path);
     }
 
-    /** Creates a room with events of 1 KB, and seals most of them. */
+    /** Creates a room with events of 1 KB, and waits until most of them are only on disk. */
     void fill(String room, int events) throws IOException {
         assertThat(call("SCREATE " + room + " MEMORYBYTES 1")).isEqualTo("OK");
         append(redis, room, 0, events);
         awaitSealed(node());
+        Eventually.until(() -> !hasFileInMemory());
     }
 
     public static void append(RespClient client, String room, int from, int to) throws IOException {
@@ -171,7 +172,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
     }
 
     /** Whether a file can be read without the disk. Its writer releases the content shortly after the file is durable. */
-    boolean hasFileInMemory() {
+    private boolean hasFileInMemory() {
         try (Arena arena = Arena.ofConfined()) {
             long target = arena.allocate(1).address();
             return node().engine().historyFiles().keySet().stream()
