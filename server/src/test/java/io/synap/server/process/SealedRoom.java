@@ -114,7 +114,7 @@ public final class SealedRoom {
         AtomicReference<@Nullable Object> lastReply = new AtomicReference<>();
         Eventually.untilAskingRarely(() -> {
             lastReply.set(read(server));
-            return lastReply.get() != null && !isRoutingError(lastReply.get());
+            return lastReply.get() != null && !isRedirect(lastReply.get());
         });
         Object reply = lastReply.get();
         assertThat(expected.equals(reply))
@@ -122,9 +122,8 @@ public final class SealedRoom {
                 .isTrue();
     }
 
-    private static boolean isRoutingError(@Nullable Object reply) {
-        return reply instanceof ErrorReply error
-                && (error.message().startsWith("MOVED ") || error.message().startsWith("CLUSTERDOWN "));
+    private static boolean isRedirect(@Nullable Object reply) {
+        return reply instanceof ErrorReply error && error.message().startsWith("MOVED ");
     }
 
     /** The names of the history files in a data directory, sorted. */
