@@ -233,6 +233,9 @@ class ServerLogOutputFactoryTest {
         Eventually.holds(() -> readUnlessRotating(file).contains("\"message\":\"999 "));
         // The shared servers of other tests count their lines too.
         Eventually.until(() -> LoggingSetup.counts().written() >= before + 1000);
+        assertThat(LoggingSetup.counts().written() - before)
+                .as("each line is counted once")
+                .isLessThan(1500);
         assertThat(Files.size(file)).isLessThan(80 << 10);
         assertThat(Files.readString(file)).doesNotContain("planted");
         // Another thread compresses the files.
