@@ -3,6 +3,7 @@ package io.synap.server.data.stream;
 import static io.synap.server.data.stream.UncachedHistoryServer.entries;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -84,18 +85,22 @@ class HistoryTransactionsTest extends SealedRoomFixture {
     void scriptWaitsForTheDiskOnceOneCommandHasUsedUpItsRetries() throws IOException {
         int reads = 270;
         int eventsPerRead = 70; // More than one block of a history file, so that each read misses.
-        server.fill("long", reads * eventsPerRead);
         String starts = IntStream.range(0, reads)
                 .mapToObj(i -> Integer.toString(i * eventsPerRead))
-                .collect(Collectors.joining(","));
+                .collect(Collectors.joining(" "));
+        String read = "XREAD COUNT 1 STREAMS " + "long ".repeat(reads) + "r " + starts + " 0";
+        String script = "redis.call('INCR', 'n') return #redis.call(unpack({'" + read.replace(" ", "','") + "'}))";
         long blockingLoads = server.node().history().blockingLoads();
+        RespClient client = server.connect();
 
-        assertThat(server.eval("redis.call('INCR', 'n') local ids = {" + starts
-                        + "} local command = {'XREAD', 'COUNT', 1, 'STREAMS'}"
-                        + " for i, id in ipairs(ids) do command[4 + i] = 'long' command[4 + #ids + i] = id end"
-                        + " return #redis.call(unpack(command))"))
-                .isEqualTo((long) reads);
-        assertThat(server.node().history().blockingLoads()).isGreaterThan(blockingLoads);
+        // A load is not counted if it ends before the thread waits for it, so the last one, of the room r, hangs.
+        try (var _ = server.stall()) {
+            server.fill("long", reads * eventsPerRead);
+            client.send("EVAL", script, "0");
+            client.flush();
+            Eventually.until(() -> server.node().history().blockingLoads() > blockingLoads);
+        }
+        assertThat(client.receive()).isEqualTo(reads + 1L);
     }
 
     private static String ack(int from) {
