@@ -207,6 +207,8 @@ export class Live implements Subscription {
 
   #answered(answer: Answer): void {
     if (!answer.success) return this.#ended(errorOf(answer));
+    // The same limit can end it again at once, so only an event resets the backoff then.
+    if (!this.#isLimited) this.#failures = 0;
     this.#isOpen = true;
     this.#isLimited = false;
     this.#link.outages.end(this);

@@ -151,6 +151,38 @@ test('a subscription that was open continues after LIMIT_REACHED, with one warni
   expect(warn.mock.calls).toEqual([[expect.stringContaining('the heap is full')]]);
 });
 
+test.each([
+  { code: 'SHARD_MOVING', pauses: [4, 4, 4, 4] },
+  { code: 'LIMIT_REACHED', pauses: [4, 8, 16, 32] },
+])('an idle subscription that $code ends after each opening waits $pauses ms', async ({ code, pauses }) => {
+  let end = () => {};
+  class Ending extends WebSocket {
+    override send(text: string): void {
+      super.send(text);
+      if (!text.includes('"stream.subscribe"')) return;
+      const { subscription } = (JSON.parse(text) as { payload: { subscription: string } }).payload;
+      const data = JSON.stringify({ subscription, type: 'end', code, error: 'ended by the test' });
+      end = () => this.dispatchEvent(new MessageEvent('message', { data }));
+    }
+  }
+  const synap = client({ WebSocket: Ending, backoffMinMs: 8, backoffMaxMs: 64 });
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => void warn.mockReset());
+  let openings = 0;
+  await synap.rooms.follow(name(), () => {}, { create: true, onOpen: () => openings++ }).ready;
+  const waited: unknown[] = [];
+  for (const round of range(pauses.length)) {
+    // Without jitter, a pause is half of the backoff.
+    const [random, timers] = [vi.spyOn(Math, 'random').mockReturnValue(0), vi.spyOn(globalThis, 'setTimeout')];
+    end();
+    waited.push(timers.mock.calls[0]?.[1]);
+    random.mockRestore();
+    timers.mockRestore();
+    await expect.poll(() => openings).toBe(round + 2);
+  }
+  expect(waited).toEqual(pauses);
+});
+
 test('a subscription ends with its room, its handler or its signal', async () => {
   const [synap, room] = [client(), name()];
   expect((await failure(synap.rooms.follow(room, () => {}).ready)).code).toBe('ROOM_NOT_FOUND');
