@@ -313,8 +313,8 @@ final class ClusterJoiner implements AutoCloseable {
         monitor.announceReplacement(vacancy.replaced(), status.leader());
         // The next poll finds the vacancy that the removal leaves, also after a restart.
         groupClient.changeMembers(vacancy.remaining(), status);
-        // Announce again. If the replaced member acknowledged an entry meanwhile, that has invalidated the first
-        // announcement.
+        // Announce again. If the replaced member acknowledged an entry meanwhile, the first announcement counts only
+        // when that member has learned of its removal.
         monitor.announceReplacement(vacancy.replaced(), status.leader());
     }
 

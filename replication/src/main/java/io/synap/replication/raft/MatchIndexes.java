@@ -162,7 +162,14 @@ final class MatchIndexes {
      * by an administrator, cancels that.
      */
     synchronized boolean isReplaced(String member) {
-        long replaced = indexes.getOrDefault(REPLACED + member, Long.MIN_VALUE);
-        return replaced >= matchIndex(member) && replaced > indexes.getOrDefault(REMOVED + member, -1L);
+        return wasRemovedBySpare(member) && indexes.getOrDefault(REPLACED + member, -1L) >= matchIndex(member);
+    }
+
+    /**
+     * Returns whether a spare, and not an administrator, has removed a server that is known to be no member. Its
+     * acknowledgements do not matter, because it can have sent some between the spare's record and its removal.
+     */
+    synchronized boolean wasRemovedBySpare(String server) {
+        return indexes.getOrDefault(REPLACED + server, -1L) > indexes.getOrDefault(REMOVED + server, -1L);
     }
 }

@@ -247,7 +247,21 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     /** Whether this server knows that a spare has started to replace it. */
     boolean isReplaced() {
-        return matchIndexes.isReplaced(self);
+        return isReplaced(isOutOfConfiguration());
+    }
+
+    private boolean isReplaced(boolean isOutOfConfiguration) {
+        // While this server can be a voter, an old record and a stale status must not make it discard its log.
+        return isOutOfConfiguration ? matchIndexes.wasRemovedBySpare(self) : matchIndexes.isReplaced(self);
+    }
+
+    /** Whether Ratis has reported the removal of this server, or its latest configuration omits it. */
+    private boolean isOutOfConfiguration() {
+        return membership.state() == State.REMOVED
+                || division()
+                        .filter(division -> division.getRaftConf().getCurrentPeers().stream()
+                                .noneMatch(peer -> peer.getId().equals(server.getId())))
+                        .isPresent();
     }
 
     /**
@@ -380,10 +394,12 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                 .filter(division -> division.getInfo().getLeaderId() == null)
                 .isPresent();
         boolean wasRemoved = membership.state() == State.REMOVED;
+        // Read this before the exchange, whose responses can lack the record of a later removal.
+        boolean wasOutOfConfiguration = isOutOfConfiguration();
         boolean hasExchanged = membership.wasPromoted()
                 && (stopped || leaderless || wasRemoved)
                 && matchIndexes.exchangeWithOthers(group, self);
-        if (hasExchanged && becomeSpareIfReplaced()) {
+        if (hasExchanged && isReplaced(wasOutOfConfiguration) && becomeSpareIfUnlisted()) {
             return;
         }
         if (membership.state() == State.REJECTED) {
@@ -407,11 +423,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         wasStopped = stopped;
     }
 
-    /** Turns this server into a spare if another spare has replaced it. Returns whether it did. */
-    private boolean becomeSpareIfReplaced() {
-        if (!isReplaced()) {
-            return false;
-        }
+    /** Turns this replaced server into a spare if the cluster's status omits it. Returns whether it did. */
+    private boolean becomeSpareIfUnlisted() {
         Optional<ClusterStatus> statusWithoutSelf =
                 fetchStatusIfLeaderKnown().filter(status -> status.member(self).isEmpty());
         statusWithoutSelf.ifPresent(status -> {

@@ -48,7 +48,7 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
         return status.leader().isEmpty()
                 ? Optional.empty()
                 : vacancy(
-                        status, () -> MatchIndexes.fetch(group, status.leader()).isReplaced(self));
+                        status, () -> MatchIndexes.fetch(group, status.leader()).wasRemovedBySpare(self));
     }
 
     Optional<Vacancy> vacancy(ClusterStatus status, ReplacementCheck replacement) throws IOException {

@@ -34,6 +34,8 @@ final class MatchIndexesTest {
         assertThat(matchIndexes.isReplaced("lost")).isTrue();
         matchIndexes.acknowledge("lost", 10);
         assertThat(matchIndexes.isReplaced("lost")).isFalse();
+        assertThat(matchIndexes.wasRemovedBySpare("lost")).isTrue();
+        assertThat(matchIndexes.wasRemovedBySpare("leader")).isFalse();
     }
 
     @Test
@@ -68,6 +70,7 @@ final class MatchIndexesTest {
         other.markRemoved("lost");
         matchIndexes.merge(other.print());
         assertThat(matchIndexes.isReplaced("lost")).isFalse();
+        assertThat(matchIndexes.wasRemovedBySpare("lost")).isFalse();
         // It has joined again, and is lost again.
         matchIndexes.acknowledge("lost", 20);
         matchIndexes.markReplaced("lost");

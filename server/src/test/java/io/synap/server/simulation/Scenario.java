@@ -169,6 +169,49 @@ enum Scenario {
             assertBecomesSpare(voter);
             return true;
         }
+    },
+
+    /**
+     * A voter returns after a spare has announced its replacement, and acknowledges a write. The spare removes it all the same, and
+     * crashes before the response arrives. The voter must become a spare. With an odd seed, it restarts first.
+     */
+    VOTER_RETURNS_DURING_REPLACEMENT {
+        @Override
+        boolean execute(SimulatedCluster cluster, SimulatedNetwork network, Trace trace) throws Exception {
+            CountDownLatch announced = whenTraced(trace, "so this server replaces it");
+            SimulatedNode voter = startThreeVotersAndASpare(cluster);
+            SimulatedNode spare = cluster.nodes().getLast();
+            Thread.sleep(Duration.ofSeconds(10));
+            voter.crash(/* powerCut= */ false);
+            assertThat(announced.await(1, TimeUnit.MINUTES))
+                    .as("the announcement")
+                    .isTrue();
+
+            CountDownLatch staged = whenTraced(trace, "stages the configuration [a1, a2]");
+            SimulatedNode leader = requireNonNull(cluster.leader(1));
+            SimulatedNode follower = cluster.nodes().get(leader.name().equals("a1") ? 1 : 0);
+            // The announcement waits for the follower until it times out.
+            try (var _ = network.block(spare.host(), follower.host(), _ -> true)) {
+                Thread.sleep(Duration.ofMillis(100));
+                voter.start();
+                RespConnection writer =
+                        new RespConnection(network, leader.host().address(), TIMEOUT);
+                for (int i = 0; i < 100 && !staged.await(100, TimeUnit.MILLISECONDS); i++) {
+                    writer.call("SET", "key", "value");
+                }
+            }
+            assertThat(staged.getCount()).as("the removal is pending").isZero();
+            spare.crash(/* powerCut= */ false);
+            spare.start();
+            if (SimulatedProcess.current().simulator().seed() % 2 != 0) {
+                Thread.sleep(Duration.ofMillis(500));
+                voter.crash(/* powerCut= */ false);
+                Thread.sleep(Duration.ofSeconds(10));
+                voter.start();
+            }
+            assertBecomesSpare(voter);
+            return true;
+        }
     };
 
     static final String REACHED = "the schedule was reached";
