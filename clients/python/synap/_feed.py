@@ -17,6 +17,8 @@ from .errors import IndeterminateError, InvalidRequestError, SynapError, Unavail
 T = TypeVar("T")
 BUFFER = 1024
 
+# These errors can end a subscription again just after it has opened, so only an event resets the backoff.
+_EXHAUSTED = ("LIMIT_REACHED", "OVERLOADED", "DISK_FULL")
 _names = itertools.count(1)
 
 
@@ -142,8 +144,7 @@ class Feed(ABC, Generic[T]):
         elif call.error:
             self._refused(call.error)
         else:
-            # The same limit can end it again at once, so only an event resets the backoff then.
-            if not self._is_limited:
+            if not (self._outage and self._outage.code in _EXHAUSTED):
                 self._failures = 0
             self._is_open, self._is_limited, self._outage = True, False, None
             self._note_position(call.result)

@@ -248,6 +248,17 @@ class SubscriptionTest(ClientTest):
         self.client.rooms.publish(self.name, "again")
         self.assertEqual(next(each for each in events if isinstance(each, Event)).data, "again")
 
+    def test_opening_resets_the_backoff_unless_a_resource_was_exhausted(self) -> None:
+        def failures_after(code: bytes) -> int:
+            with self.distant.rooms.follow(self.name, create=True) as events:
+                self.proxy.renamed_error = (b"ROOM_NOT_FOUND", code)
+                opening = events._name
+                self.client.rooms.delete(self.name)
+                until(lambda: events._name != opening and events._is_open)
+                return events._failures
+
+        self.assertEqual([failures_after(code) for code in (b"NO_LEADER", b"OVERLOADED", b"DISK_FULL")], [0, 1, 1])
+
     def test_cursor_is_that_of_the_last_event_taken(self) -> None:
         self.client.rooms.create(self.name)
         self.client.rooms.publish_all(self.name, map(NewEvent, "abc"))

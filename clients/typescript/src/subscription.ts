@@ -43,6 +43,8 @@ type Opened = Position & { partitions?: (Position & { partition_id: number })[] 
 
 /** Some events need no credit, such as those of a queue. */
 const UNCOUNTED_MAX = 20_000;
+/** These errors can end a subscription again just after it has opened, so only an event resets the backoff. */
+const EXHAUSTED = new Set(['LIMIT_REACHED', 'OVERLOADED', 'DISK_FULL']);
 
 /** All subscriptions of a client. */
 export class Subscriptions implements LinkUser {
@@ -88,6 +90,8 @@ export class Live implements Subscription {
   #name: string | undefined;
   #retry: ReturnType<typeof setTimeout> | undefined;
   #failures = 0;
+  /** The code that has last ended or refused it since it was open. */
+  #lastError = '';
   /** Credit that the server has not been given yet. */
   #owed = 0;
   /** Events that were received and not handled yet. */
@@ -207,8 +211,8 @@ export class Live implements Subscription {
 
   #answered(answer: Answer): void {
     if (!answer.success) return this.#ended(errorOf(answer));
-    // The same limit can end it again at once, so only an event resets the backoff then.
-    if (!this.#isLimited) this.#failures = 0;
+    if (!EXHAUSTED.has(this.#lastError)) this.#failures = 0;
+    this.#lastError = '';
     this.#isOpen = true;
     this.#isLimited = false;
     this.#link.outages.end(this);
@@ -242,6 +246,7 @@ export class Live implements Subscription {
 
   #ended(error: SynapError): void {
     this.detach();
+    this.#lastError = error.code;
     const limited = this.#wasOpen && error.code === 'LIMIT_REACHED';
     if (limited && !this.#isLimited) console.warn(`synap-client: retrying ${this.#command}: ${error.message}`);
     this.#isLimited ||= limited;

@@ -154,6 +154,8 @@ test('a subscription that was open continues after LIMIT_REACHED, with one warni
 test.each([
   { code: 'SHARD_MOVING', pauses: [4, 4, 4, 4] },
   { code: 'LIMIT_REACHED', pauses: [4, 8, 16, 32] },
+  { code: 'OVERLOADED', pauses: [4, 8, 16, 32] },
+  { code: 'DISK_FULL', pauses: [4, 8, 16, 32] },
 ])('an idle subscription that $code ends after each opening waits $pauses ms', async ({ code, pauses }) => {
   let end = () => {};
   class Ending extends WebSocket {

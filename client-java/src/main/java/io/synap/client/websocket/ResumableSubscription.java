@@ -146,8 +146,7 @@ final class ResumableSubscription implements Feed {
             if (isStillOpening) {
                 state = State.OPEN;
                 openedBefore = true;
-                // After LIMIT_REACHED only an event resets the backoff, because the limit can be hit again immediately.
-                backoffNanos = isLimited ? backoffNanos : RETRY_NANOS_MIN;
+                backoffNanos = outage != null && isExhaustion(outage) ? backoffNanos : RETRY_NANOS_MIN;
                 isLimited = false;
                 outage = null;
                 position.opened(subscribeResponse);
@@ -206,6 +205,11 @@ final class ResumableSubscription implements Feed {
         return reason.kind() == ErrorCode.Kind.UNAVAILABLE
                 || reason.kind() == ErrorCode.Kind.INDETERMINATE
                 || reason.is(ErrorCode.LIMIT_REACHED);
+    }
+
+    /** Such an error can end the subscription again just after it has opened, so only an event resets the backoff. */
+    private static boolean isExhaustion(SynapClientException reason) {
+        return reason.is(ErrorCode.LIMIT_REACHED) || reason.is(ErrorCode.OVERLOADED) || reason.is(ErrorCode.DISK_FULL);
     }
 
     /** Whether even a subscription that was never open is retried, until its deadline. */

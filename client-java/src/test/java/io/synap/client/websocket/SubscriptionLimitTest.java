@@ -8,13 +8,17 @@ import io.synap.client.websocket.ClientSubscriptionRegistryTest.Heard;
 import io.synap.client.websocket.ScriptedServer.Script;
 import io.synap.client.wire.Arguments;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests subscriptions that the server rejects with LIMIT_REACHED. */
+/** Tests subscriptions that the server rejects or ends at a limit. */
 @Timeout(60)
 final class SubscriptionLimitTest {
     private static final Feed.Request ROOM = new Feed.Request(
@@ -47,6 +51,30 @@ final class SubscriptionLimitTest {
             logger.setFilter(null);
         }
         assertThat(warnings).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"OVERLOADED", "DISK_FULL"})
+    void backoffGrowsWhileAnExhaustedResourceEndsEachOpening(String code) throws Exception {
+        CompletableFuture<Duration> fifthBackoff = new CompletableFuture<>();
+        Script exhausted = wire -> {
+            wire.performHandshake();
+            long endNanos = 0;
+            for (int i = 0; i < 5; i++) {
+                String name = accept(wire, nextOpening(wire));
+                endNanos = System.nanoTime();
+                wire.event(name, "end", "", code);
+            }
+            var _ = accept(wire, nextOpening(wire));
+            fifthBackoff.complete(Duration.ofNanos(System.nanoTime() - endNanos));
+            wire.answerAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(exhausted);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            var _ = client.open(ROOM, new Heard());
+            // The backoff doubles from 50 ms, and jitter can halve it.
+            assertThat(fifthBackoff.get()).isGreaterThanOrEqualTo(Duration.ofMillis(400));
+        }
     }
 
     private static CapturedRequest nextOpening(ScriptedServerConnection wire) throws IOException {
