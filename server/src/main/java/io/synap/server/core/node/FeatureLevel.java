@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevel {
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
-    public static final int MAX = Integer.getInteger("synap.feature_level", 8);
+    public static final int MAX = Integer.getInteger("synap.feature_level", 9);
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
     public static final int SHARED_STATE = 4;
