@@ -3,6 +3,7 @@ package io.synap.engine;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.kv.BTreePageAllocator;
 import io.synap.engine.kv.CollectionCursor;
@@ -22,7 +23,6 @@ import io.synap.engine.session.IdempotencySessionStore;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.topic.ShardTopicStore;
 import io.synap.protocol.oplog.EncodedOperation;
-import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.state.ShardDigestRange;
@@ -58,6 +58,7 @@ public final class Shard implements CollectionCursor.Owner {
     private final int index;
     private final int valueBytesMax;
     private final CopyOnWriteUnitRegistry copyOnWriteUnits = new CopyOnWriteUnitRegistry();
+    private final ShardIncarnation incarnation = new ShardIncarnation(copyOnWriteUnits);
     private final ShardQueueStore queues;
     private final ShardStreamStore streams;
     private final ShardTopicStore topics;
@@ -106,8 +107,8 @@ public final class Shard implements CollectionCursor.Owner {
         this.keyExecutor = databases.get(0).keyExecutor;
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
-        DataTypeStore.ShardResources resources =
-                new DataTypeStore.ShardResources(pool, options.hashSeed(), copyOnWriteUnits, this::notifyReady);
+        DataTypeStore.ShardResources resources = new DataTypeStore.ShardResources(
+                pool, options.hashSeed(), copyOnWriteUnits, this::notifyReady, incarnation);
         this.queues = new ShardQueueStore(resources);
         this.streams = new ShardStreamStore(resources, this::time);
         this.topics = new ShardTopicStore(resources);
@@ -115,7 +116,7 @@ public final class Shard implements CollectionCursor.Owner {
         this.records = new ShardSystemRecordStore(resources);
         this.stores = List.of(queues, streams, topics, sessions, records);
         this.migration = new ShardMigrationState(this, pool, copyOnWriteUnits);
-        this.imageLoader = new ShardImageLoader(index, databases, this::storeFor, migration);
+        this.imageLoader = new ShardImageLoader(index, databases, this::storeFor, migration, incarnation);
     }
 
     /** The shard's number, from 0 to 63. */
@@ -270,6 +271,11 @@ public final class Shard implements CollectionCursor.Owner {
         readinessListener = listener;
     }
 
+    /** The number from which the counters have started at the last recovery; 0 if there was none. Thread-safe. */
+    public long incarnation() {
+        return incarnation.start();
+    }
+
     /** The sequence number of the last applied operation. */
     public long sequence() {
         return sequence;
@@ -365,7 +371,7 @@ public final class Shard implements CollectionCursor.Owner {
             if (type == OperationType.ADVANCE) {
                 expireKeysAndFireTimers(EncodedOperation.argument(operation), now, outcome, sink);
             } else if (type == OperationType.SKIP) {
-                skipToNextEpoch(outcome);
+                skipLostNumbers(operation, outcome);
             } else if (type == OperationType.SWAP_DATABASES) {
                 databases.swap(selectedDatabase, (int) EncodedOperation.argument(operation));
                 streams.swapDatabases(operation);
@@ -400,13 +406,16 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /**
-     * Executes SKIP, which jumps the sequence far ahead to start another epoch; see {@link EpochSequenceNumbers}. Key
-     * versions and other numbers derived from the sequence jump with it.
+     * Executes SKIP, which moves the sequence far ahead after a crash or a recovery. Key versions and all other counters
+     * move with it.
      */
-    private void skipToNextEpoch(OperationOutcome outcome) {
+    private void skipLostNumbers(long operation, OperationOutcome outcome) {
+        if (EncodedOperation.startsIncarnation(operation)) {
+            incarnation.begin(EncodedOperation.argument(operation));
+        }
         stores.forEach(DataTypeStore::skipPossiblyLostIds);
         // apply() adds the remaining 1.
-        sequence += EpochSequenceNumbers.SKIPPED - 1;
+        sequence = EncodedOperation.sequenceAfter(sequence, operation) - 1;
         outcome.markApplied(0);
     }
 
@@ -466,7 +475,7 @@ public final class Shard implements CollectionCursor.Owner {
         for (DataTypeStore store : stores) {
             digest = KeyHash.mix(digest, store.digest(range));
         }
-        return migration.digest(digest, range);
+        return migration.digest(incarnation.digest(digest), range);
     }
 
     /**
@@ -504,6 +513,7 @@ public final class Shard implements CollectionCursor.Owner {
         imageInvalidations++;
         databases.clear();
         stores.stream().filter(store -> store != records).forEach(DataTypeStore::reset);
+        incarnation.reset();
         copyOnWriteUnits.clear();
         records.registerUnits();
     }

@@ -1,6 +1,7 @@
 package io.synap.engine;
 
 import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.ValuePatch;
@@ -8,6 +9,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.CollectionOperationWriter;
 import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 
@@ -17,9 +19,6 @@ import io.synap.protocol.oplog.OperationType;
  * {@code value} are addresses. Confined to the shard's lock.
  */
 final class ShardImageLoader {
-    /** The number of bits available for a key's version. */
-    private static final int VERSION_BITS = 48;
-
     /** Finds the store that restores the items of a type. */
     @FunctionalInterface
     interface StoreLookup {
@@ -32,9 +31,16 @@ final class ShardImageLoader {
     private final ShardDatabases databases;
     private final StoreLookup stores;
     private final ShardMigrationState migration;
+    private final ShardIncarnation incarnation;
     private final ValuePatch valuePatch = new ValuePatch();
 
-    ShardImageLoader(int shardIndex, ShardDatabases databases, StoreLookup stores, ShardMigrationState migration) {
+    ShardImageLoader(
+            int shardIndex,
+            ShardDatabases databases,
+            StoreLookup stores,
+            ShardMigrationState migration,
+            ShardIncarnation incarnation) {
+        this.incarnation = incarnation;
         this.migration = migration;
         this.shardIndex = shardIndex;
         this.databases = databases;
@@ -64,6 +70,8 @@ final class ShardImageLoader {
             if (type == OperationType.SET || type == OperationType.PACKED_ITEM || type == OperationType.TREE_ITEM) {
                 check((flags & ~OperationFlags.HAS_DEADLINE) == 0, "an item is not a plain SET");
                 loadKey(RawMemory.getLong(cursor), operation, time);
+            } else if (type == OperationType.INCARNATION_ITEM) {
+                incarnation.restore(operation);
             } else if (OperationType.isMigrationType(type)) {
                 check(OperationType.isImageItem(type), "an item has the unknown type " + type);
                 if (!isMigration) {
@@ -83,7 +91,7 @@ final class ShardImageLoader {
         long deadline = EncodedOperation.deadline(operation);
         boolean hasDeadline = EncodedOperation.hasFlag(operation, OperationFlags.HAS_DEADLINE);
         check(HashSlots.shardOf(key, keyLength) == shardIndex, "a key belongs to another shard");
-        check(version > 0 && version >>> VERSION_BITS == 0, "a version is out of range");
+        check(version > 0 && version >>> Incarnations.NUMBER_BITS == 0, "a version is out of range");
         check(!hasDeadline || deadline > 0, "a deadline is out of range");
         KeySpace keys = databases.get(EncodedOperation.database(operation)).keys;
         long hash = keys.table.hashOf(key, keyLength);

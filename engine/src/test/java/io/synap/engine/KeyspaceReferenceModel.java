@@ -80,6 +80,10 @@ final class KeyspaceReferenceModel {
                 sequence += EpochSequenceNumbers.SKIPPED - 1;
                 applied = true;
             }
+            case ShardControlOperation.StartIncarnation start -> {
+                sequence = Math.max(sequence, start.incarnation() - 1);
+                applied = true;
+            }
             case ShardControlOperation.ExpireDueItems advance -> {
                 List<Bytes> due = items.entrySet().stream()
                         .filter(e -> e.getValue().deadline() != 0)

@@ -68,6 +68,18 @@ final class LargeValuesTest {
         assertThat(store.engine.reservedBytes()).isLessThan(32 * MEBIBYTE);
     }
 
+    /** The entry of such a value has no space for its length. */
+    @Test
+    void setRangeZeroesTheGapAfterAValueOfMoreThan128MiB() {
+        int length = 129 * MEBIBYTE;
+        store.apply(new KvOperation.SetRange(KEY, length - 1, Bytes.utf8("a")));
+        store.set("{k}garbage", "x".repeat(4 * MEBIBYTE));
+        store.delete("{k}garbage");
+        store.apply(new KvOperation.SetRange(KEY, length + MEBIBYTE, Bytes.utf8("b")));
+
+        assertThat(part(length - 1, MEBIBYTE + 2).replace("\0", "")).isEqualTo("ab");
+    }
+
     @Test
     void repeatedOverwritesDoNotLeakMemory() {
         Bytes value = Bytes.of(new byte[12 * MEBIBYTE]);

@@ -1,6 +1,7 @@
 package io.synap.engine;
 
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.KvOperation;
 import io.synap.protocol.oplog.KvOperation.Condition;
 import io.synap.protocol.oplog.KvOperation.ExpireRule;
@@ -48,11 +49,17 @@ final class RandomKeyOperations {
             case 6 -> new KvOperation.IncrementFloat(key, number());
             case 7, 8 -> new KvOperation.Append(key, value());
             case 9, 10 -> new KvOperation.SetRange(key, random.nextInt(-1, 60_000) / 3, value());
-            case 11 ->
-                random.nextInt(500) == 0
-                        ? new ShardControlOperation.SkipSequences()
-                        : new ShardControlOperation.ExpireDueItems(random.nextInt(5));
+            case 11 -> controlOperation();
             default -> new KvOperation.Set(key, value(), expiry(), condition(), random.nextBoolean());
+        };
+    }
+
+    private Operation controlOperation() {
+        return switch (random.nextInt(500)) {
+            case 0 -> new ShardControlOperation.SkipSequences();
+            case 1 ->
+                new ShardControlOperation.StartIncarnation(random.nextLong(Incarnations.MIN, 30 * Incarnations.MIN));
+            default -> new ShardControlOperation.ExpireDueItems(random.nextInt(5));
         };
     }
 

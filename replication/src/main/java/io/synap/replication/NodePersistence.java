@@ -18,6 +18,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,8 +87,9 @@ public final class NodePersistence implements AutoCloseable {
 
         // If the replication history begins here because operations were lost, clients may have seen those operations.
         // Advance each shard's sequence number, so that their numbers are not reused.
-        if (!options.isReplica() && recovery.history().beginsAfterLossAt(recovery.sequences())) {
-            ReplicationHistoryFork.skipSequences(machine, log);
+        Optional<ReplicationHistory.Cause> loss = recovery.history().unfinishedForkAt(recovery.sequences());
+        if (!options.isReplica() && loss.isPresent()) {
+            skipLostNumbers(loss.get());
         }
         // Replayed log bytes count towards the next snapshot only if they contained operations that the last snapshot
         // lacks.
@@ -214,18 +216,24 @@ public final class NodePersistence implements AutoCloseable {
      * @return the started history
      */
     public ReplicationHistory promote() throws IOException {
+        return fork(ReplicationHistory.Cause.PROMOTION);
+    }
+
+    /** Like {@link #promote}, for any loss of operations. */
+    public ReplicationHistory fork(ReplicationHistory.Cause cause) throws IOException {
         ShardSequenceVector sequences = ShardSequenceVector.of(machine::sequence);
         // Sync the log first, because recovery must never find a history branch point beyond the end of the log.
         log.awaitSynced(log.appended());
-        ReplicationHistory newHistory = manifest.change(current -> current.branched(
-                        ReplicationHistoryId.random(random),
-                        sequences,
-                        ReplicationHistory.Cause.PROMOTION,
-                        clock.millis()))
+        ReplicationHistory newHistory = manifest.change(current ->
+                        current.branched(ReplicationHistoryId.random(random), sequences, cause, clock.millis()))
                 .history();
-        ReplicationHistoryFork.skipSequences(machine, log);
+        skipLostNumbers(cause);
         fullSyncHold.release();
         return newHistory;
+    }
+
+    private void skipLostNumbers(ReplicationHistory.Cause cause) throws IOException {
+        new ReplicationHistoryFork(files, directory, machine, log).skipLostNumbers(cause, clock.millis());
     }
 
     /**

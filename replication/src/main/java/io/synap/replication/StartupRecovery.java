@@ -278,11 +278,12 @@ final class StartupRecovery {
             }
             // HARD_STOP means that no client saw a lost write, which an fsync before every reply guarantees. After
             // UNCLEAN_START, the shards skip sequence numbers so that none is reused. If the previous run crashed
-            // before it had finished such a skip, this start is unclean too.
-            boolean lostWritesWereInvisible = syncsBeforeReply && !current.beginsAfterLossAt(sequences);
-            cause = lostWritesWereInvisible
-                    ? ReplicationHistory.Cause.HARD_STOP
-                    : ReplicationHistory.Cause.UNCLEAN_START;
+            // before it had finished a skip or a recovery, this start repeats that.
+            cause = current.unfinishedForkAt(sequences)
+                    .orElse(
+                            syncsBeforeReply
+                                    ? ReplicationHistory.Cause.HARD_STOP
+                                    : ReplicationHistory.Cause.UNCLEAN_START);
         }
         return manifest.branched(ReplicationHistoryId.random(random), sequences, cause, clock.millis());
     }

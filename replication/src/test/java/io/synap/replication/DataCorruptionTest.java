@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -120,7 +121,10 @@ final class DataCorruptionTest {
             node.set(1, "after the repair", new byte[1]);
         }
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 4)) {
-            assertThat(node.persistence().recovery().sequences().total()).isEqualTo(kept + 1);
+            assertThat(IntStream.range(0, HashSlots.SHARDS)
+                            .mapToLong(node.state()::operations)
+                            .sum())
+                    .isEqualTo(kept + 1);
             return content(node);
         }
     }

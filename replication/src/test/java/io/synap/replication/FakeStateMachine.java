@@ -8,6 +8,7 @@ import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.KvOperation;
 import io.synap.protocol.oplog.OperationCodec;
 import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.oplog.SystemRecordOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.StateMachine;
@@ -36,6 +37,9 @@ public final class FakeStateMachine implements StateMachine {
         private long sequence;
         private long time;
     }
+
+    /** The key with the part of a sequence that recoveries have added. As a key, it is a part of the images. */
+    private static final String RECOVERY_GAPS = "recovery gaps";
 
     private final List<Shard> shards = new ArrayList<>();
     /** How many images fail before the next one succeeds. */
@@ -67,13 +71,23 @@ public final class FakeStateMachine implements StateMachine {
     public String content(int shard) {
         Shard it = shards.get(shard);
         synchronized (it) {
-            return EpochSequenceNumbers.count(it.sequence) + "@" + it.time + it.values;
+            Map<String, Value> values = new TreeMap<>(it.values);
+            values.remove(RECOVERY_GAPS);
+            return operations(shard) + "@" + it.time + values;
         }
     }
 
     /** The number of applied operations, without skipped numbers. */
     public long operations(int shard) {
-        return EpochSequenceNumbers.count(sequence(shard));
+        Shard it = shards.get(shard);
+        synchronized (it) {
+            return EpochSequenceNumbers.count(it.sequence - recoveryGaps(it));
+        }
+    }
+
+    private static long recoveryGaps(Shard shard) {
+        Value gaps = shard.values.get(RECOVERY_GAPS);
+        return gaps == null ? 0 : Long.parseLong(gaps.bytes().toString());
     }
 
     @Override
@@ -99,6 +113,10 @@ public final class FakeStateMachine implements StateMachine {
             switch (OperationCodec.decode(operation)) {
                 case KvOperation.Set set -> it.values.put(set.key().toString(), new Value(set.value(), sequence));
                 case ShardControlOperation.SkipSequences _, ShardControlOperation.LoadMigrationChunks _ -> {}
+                case ShardControlOperation.StartIncarnation _, SystemRecordOperation.Put _ -> {
+                    long gaps = recoveryGaps(it) + sequence - it.sequence;
+                    it.values.put(RECOVERY_GAPS, new Value(Bytes.utf8(Long.toString(gaps)), sequence));
+                }
                 default -> throw new IllegalStateException("only sets are known here");
             }
             it.sequence = sequence;

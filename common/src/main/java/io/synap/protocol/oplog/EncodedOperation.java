@@ -68,8 +68,16 @@ public final class EncodedOperation {
         if (type == OperationType.ROOM_SEAL && StreamOperationCodec.sealsLastChunk(operation)) {
             return OperationType.LAST_CHUNK_SEAL_LEVEL;
         }
+        if (startsIncarnation(operation)) {
+            return OperationType.INCARNATION_LEVEL;
+        }
         // Databases other than 0 need feature level 2.
         return Math.max(database(operation) != 0 ? 2 : 1, OperationType.featureLevel(type));
+    }
+
+    /** Whether the operation is a SKIP whose argument is an {@linkplain Incarnations incarnation}. */
+    public static boolean startsIncarnation(long operation) {
+        return type(operation) == OperationType.SKIP && hasFlag(operation, OperationFlags.HAS_ARGUMENT);
     }
 
     public static int database(long operation) {
@@ -147,11 +155,14 @@ public final class EncodedOperation {
 
     /**
      * Returns the shard's sequence number after this operation, given the previous one. SKIP starts another epoch after
-     * a crash, and MOVE_LOAD catches up with the sequence of a migrated shard's source.
+     * a crash or an incarnation after a recovery, and MOVE_LOAD catches up with the sequence of a migrated shard's source.
      */
     public static long sequenceAfter(long previousSequence, long operation) {
         return switch (type(operation)) {
-            case OperationType.SKIP -> previousSequence + EpochSequenceNumbers.SKIPPED;
+            case OperationType.SKIP ->
+                startsIncarnation(operation)
+                        ? Math.max(previousSequence + 1, argument(operation))
+                        : previousSequence + EpochSequenceNumbers.SKIPPED;
             case OperationType.MOVE_LOAD -> Math.max(previousSequence + 1, argument(operation));
             default -> previousSequence + 1;
         };

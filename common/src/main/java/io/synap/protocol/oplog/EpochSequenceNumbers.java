@@ -7,6 +7,8 @@ package io.synap.protocol.oplog;
  * bits continue to count, and the upper bits act as an epoch. A lost number is therefore never assigned again, and the
  * count between two numbers can be calculated without a list of gaps. Counting also carries into the upper bits, so a
  * single number does not distinguish skips from carries.
+ *
+ * <p>A recovery starts an {@linkplain Incarnations incarnation} instead, whose gap has any length.
  */
 public final class EpochSequenceNumbers {
     public static final long SKIPPED = 1L << 32;
@@ -20,10 +22,11 @@ public final class EpochSequenceNumbers {
 
     /**
      * Counts the numbers assigned in [from, to), at most two billion. The cast to int discards the skips. A negative
-     * difference means that {@code from} was lost in a crash, and gives 0.
+     * difference means that {@code from} was lost in a crash, and gives 0. After a recovery the result is an upper bound,
+     * because it includes the gaps before incarnations.
      */
     public static long count(long from, long to) {
-        return Math.max(0, (int) (to - from));
+        return Math.max(0, Incarnations.isRecovered(to) ? to - from : (int) (to - from));
     }
 
     /** Whether no numbers were skipped from the lower to the higher one; false if they are over two billion apart. */

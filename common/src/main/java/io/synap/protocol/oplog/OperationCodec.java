@@ -58,7 +58,7 @@ public final class OperationCodec {
             case SystemRecordOperation.Remove remove -> remove.name().length();
             case ShardControlOperation.ExpireDueItems expiration ->
                 expiration.expired().stream().mapToInt(key -> 2 + key.length()).sum();
-            case ShardControlOperation.SkipSequences ignored -> 0;
+            case ShardControlOperation.SkipSequences _, ShardControlOperation.StartIncarnation _ -> 0;
             case ShardControlOperation.CacheReply cacheReply ->
                 cacheReply.reply().length();
             case ShardControlOperation.SetPlacement ignored -> 1 + Integer.BYTES + Long.BYTES;
@@ -126,6 +126,8 @@ public final class OperationCodec {
             // This makes the shard's sequence numbers skip ahead after a crash.
             case ShardControlOperation.SkipSequences ignored ->
                 encodePlain(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            case ShardControlOperation.StartIncarnation start ->
+                encodePlain(target, OperationType.SKIP, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, start.incarnation());
             // This caches the reply to an idempotent request.
             case ShardControlOperation.CacheReply cacheReply ->
                 encodePlain(
@@ -202,7 +204,10 @@ public final class OperationCodec {
             case OperationType.FLUSH -> new KvOperation.Flush();
             case OperationType.ADVANCE ->
                 new ShardControlOperation.ExpireDueItems(argument, readExpiredKeys(operation));
-            case OperationType.SKIP -> new ShardControlOperation.SkipSequences();
+            case OperationType.SKIP ->
+                EncodedOperation.startsIncarnation(operation)
+                        ? new ShardControlOperation.StartIncarnation(EncodedOperation.argument(operation))
+                        : new ShardControlOperation.SkipSequences();
             case OperationType.REMEMBER -> new ShardControlOperation.CacheReply(argument, value);
             case OperationType.MOVE_PLACE ->
                 new ShardControlOperation.SetPlacement(readPlacement(new OperationBodyReader().wrap(operation)));

@@ -234,6 +234,9 @@ public final class OperationType {
     /** The history files that are retained for an incoming shard migration. */
     public static final byte HOLD_ITEM = 126;
 
+    /** The {@linkplain Incarnations incarnation} of a recovered shard. */
+    public static final byte INCARNATION_ITEM = 127;
+
     /** The feature level of sealed events. */
     static final int HISTORY_LEVEL = 7;
 
@@ -245,6 +248,9 @@ public final class OperationType {
 
     /** The feature level of added partitions, and of the compaction of existing events. */
     public static final int TOPIC_CHANGES_LEVEL = 8;
+
+    /** The feature level from which a SKIP can start an incarnation, and numbers have more than 48 bits. */
+    public static final int INCARNATION_LEVEL = 9;
 
     private OperationType() {}
 

@@ -25,6 +25,12 @@ public sealed interface ShardControlOperation extends Operation {
     record SkipSequences() implements ShardControlOperation {}
 
     /**
+     * Makes all counters of a recovered shard continue from a number, also those of queues, rooms and groups that are
+     * created later. A counter that has already reached it skips ahead. See {@link Incarnations}.
+     */
+    record StartIncarnation(long incarnation) implements ShardControlOperation {}
+
+    /**
      * Caches the reply to a request of an idempotency session, whose changes are the other operations of the same log
      * record. It is also used to cache the outcome of an operation that changed nothing, and the number of a retry.
      *

@@ -19,7 +19,12 @@ public interface DataTypeStore {
      *
      * @param hashSeed the seed for hash tables; the state does not depend on it
      */
-    record ShardResources(PagePool pool, long hashSeed, CopyOnWriteUnitRegistry units, ReadinessListener readiness) {}
+    record ShardResources(
+            PagePool pool,
+            long hashSeed,
+            CopyOnWriteUnitRegistry units,
+            ReadinessListener readiness,
+            ShardIncarnation incarnation) {}
 
     /** A listener that is called when new data can be read or received. */
     interface ReadinessListener {
@@ -64,7 +69,7 @@ public interface DataTypeStore {
     }
 
     /**
-     * Advances all user-visible counters to a new epoch; see {@link io.synap.protocol.oplog.EpochSequenceNumbers}.
+     * Advances all user-visible counters after a crash or a recovery; see {@link ShardIncarnation#skipLost}.
      */
     default void skipPossiblyLostIds() {}
 

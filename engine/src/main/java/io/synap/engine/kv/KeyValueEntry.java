@@ -12,11 +12,12 @@ import io.synap.protocol.state.ShardDigestRange;
  * shard's lock and until the shard's next change.
  *
  * <pre>
- *  0  u48  version: the shard's sequence when the key was last changed
+ *  0  u48  the lower bits of the version, which is the shard's sequence when the key was last changed
  *  6  u16  key length
  *  8  u8   flags: 1 deadline, 2 large, bits 2-4 the type, bits 5-7 the encoding of a collection
  *  9  u24  access statistics, see {@link LruLfuClock}
- * 12  u32  value length
+ * 12  u27  value length; if all bits are set, {@link LargeValueAllocator} has the length
+ *     u5   the upper bits of the version
  * 16  i64  deadline, only with the flag
  *     key
  *     value, or the address of a large value's pieces (i64), see {@link LargeValueAllocator};
@@ -65,7 +66,10 @@ public final class KeyValueEntry {
     static final int LARGE = 2;
     private static final int TYPE_SHIFT = 2;
     private static final int TYPE_MASK = 7 << TYPE_SHIFT;
-    private static final long VERSION_MASK = 0xffff_ffff_ffffL;
+    private static final int LOWER_VERSION_BITS = 48;
+    private static final long LOWER_VERSION_MASK = (1L << LOWER_VERSION_BITS) - 1;
+    private static final int VALUE_LENGTH_BITS = 27;
+    private static final int VALUE_LENGTH_MASK = (1 << VALUE_LENGTH_BITS) - 1;
 
     private KeyValueEntry() {}
 
@@ -117,12 +121,14 @@ public final class KeyValueEntry {
     }
 
     public static int valueLength(long entry) {
-        return RawMemory.getInt(entry + VALUE_LENGTH_OFFSET);
+        int length = RawMemory.getInt(entry + VALUE_LENGTH_OFFSET) & VALUE_LENGTH_MASK;
+        return length == VALUE_LENGTH_MASK ? LargeValueAllocator.length(largeValueAddress(entry)) : length;
     }
 
     /** The shard's sequence when the key was last changed. */
     public static long version(long entry) {
-        return RawMemory.getLong(entry) & VERSION_MASK;
+        long upperBits = RawMemory.getInt(entry + VALUE_LENGTH_OFFSET) >>> VALUE_LENGTH_BITS;
+        return upperBits << LOWER_VERSION_BITS | (RawMemory.getLong(entry) & LOWER_VERSION_MASK);
     }
 
     /** The key's deadline, in epoch milliseconds; 0 if it has none. */
@@ -269,9 +275,12 @@ public final class KeyValueEntry {
     static void putHeader(
             long entry, long version, int keyLength, long deadline, int encodingFlags, int valueLength, int access) {
         int flags = (deadline != 0 ? HAS_DEADLINE : 0) | encodingFlags;
-        RawMemory.putLong(entry, (version & VERSION_MASK) | (long) keyLength << 48);
+        RawMemory.putLong(entry, (version & LOWER_VERSION_MASK) | (long) keyLength << LOWER_VERSION_BITS);
         RawMemory.putInt(entry + FLAGS_OFFSET, flags | access << 8);
-        RawMemory.putInt(entry + VALUE_LENGTH_OFFSET, valueLength);
+        int upperVersionBits = (int) (version >>> LOWER_VERSION_BITS);
+        RawMemory.putInt(
+                entry + VALUE_LENGTH_OFFSET,
+                Math.min(valueLength, VALUE_LENGTH_MASK) | upperVersionBits << VALUE_LENGTH_BITS);
         if (deadline != 0) {
             RawMemory.putLong(entry + HEADER_BYTES, deadline);
         }

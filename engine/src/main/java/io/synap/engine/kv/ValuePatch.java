@@ -9,6 +9,8 @@ package io.synap.engine.kv;
 public final class ValuePatch {
     /** The entry whose current value is the base, or 0. */
     long base;
+    /** Read in advance, because a patch can extend the base in place. */
+    private int baseLength;
     /** The offset for the new bytes. */
     int offset;
     /** The address of the new bytes. */
@@ -41,6 +43,7 @@ public final class ValuePatch {
 
     ValuePatch patching(long entry, int newOffset, long newSource, int newLength) {
         base = entry;
+        baseLength = entry == 0 ? 0 : KeyValueEntry.valueLength(entry);
         offset = newOffset;
         source = newSource;
         length = newLength;
@@ -51,7 +54,7 @@ public final class ValuePatch {
 
     /** The length of the base, which is always used completely. */
     int baseLength() {
-        return base == 0 ? 0 : KeyValueEntry.valueLength(base);
+        return baseLength;
     }
 
     /** Whether the patch leaves a large value unchanged, so that its chunks can be reused. */

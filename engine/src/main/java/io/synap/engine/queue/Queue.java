@@ -1,9 +1,11 @@
 package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
+import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueSetting;
@@ -43,6 +45,9 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     private static final int ID_EPOCH_SHIFT = 40;
     private static final int ID_EPOCH_MAX = 2047;
 
+    /** The skips after crashes end here, far below the ids of a recovered shard. */
+    private static final long SKIPPED_ID_MAX = (1L << 47) - 1;
+
     private final byte[] name;
     private final QueueMessageImageCodec imageCodec;
     final QueueMemory memory;
@@ -61,7 +66,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long nextDeadLetterNumber = 1;
     long nextDedupNumber = 1;
     /**
-     * The lower 40 bits count deliveries, and the upper bits count the calls of {@link #startNextIdEpoch}. To prevent
+     * The lower 40 bits count deliveries, and the upper bits give the {@link #idEpoch}. To prevent
      * starvation, the count periodically selects a delivery that serves the lowest priority first.
      */
     long deliveryCounter;
@@ -105,11 +110,19 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /**
-     * Skips message ids and starts the next id epoch, so that ids and receipts that a crash may have lost are not
-     * reused. No ids are skipped once half of their range is used.
+     * Skips message ids and starts the next id epoch, so that lost ids and receipts are not reused. After a recovery the
+     * epochs of the lost state are unknown, so the incarnation selects one of all but the current epoch.
      */
-    void startNextIdEpoch() {
-        if (nextId + EpochSequenceNumbers.SKIPPED <= QueueMessageBlock.ID_MAX / 2) {
+    void startNextIdEpoch(ShardIncarnation incarnation) {
+        if (incarnation.start() != 0) {
+            nextId = incarnation.skipLost(nextId);
+            long epoch = 1
+                    + (idEpoch() + Long.remainderUnsigned(KeyHash.mix(0, incarnation.start()), ID_EPOCH_MAX - 1))
+                            % ID_EPOCH_MAX;
+            deliveryCounter = epoch << ID_EPOCH_SHIFT | (deliveryCounter & (1L << ID_EPOCH_SHIFT) - 1);
+            return;
+        }
+        if (nextId + EpochSequenceNumbers.SKIPPED <= SKIPPED_ID_MAX) {
             nextId += EpochSequenceNumbers.SKIPPED;
         }
         deliveryCounter += 1L << ID_EPOCH_SHIFT;

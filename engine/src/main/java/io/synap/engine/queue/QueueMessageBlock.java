@@ -5,6 +5,7 @@ import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.oplog.Incarnations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * and until the shard's next change.
  *
  * <pre>
- *  0  u48  id
+ *  0  u48  the lower bits of the id
  *  6  u16  the queue's number
- *  8  u48  time of publishing, milliseconds since 1970
+ *  8  u43  time of publishing, milliseconds since 1970
+ *     u5   the upper bits of the id
  * 14  u16  maximum number of deliveries; 0 for the queue's setting
  * 16  u32  payload length
  * 20  u32  number of the last delivery
@@ -63,7 +65,7 @@ public final class QueueMessageBlock {
     /** Longer payloads are stored by {@link LargeValueAllocator}. */
     static final int INLINE_PAYLOAD_BYTES_MAX = 16 << 10;
 
-    static final long ID_MAX = (1L << 48) - 1;
+    static final long ID_MAX = (1L << Incarnations.NUMBER_BITS) - 1;
     static final int QUEUE_NUMBER_MAX = 0xffff;
 
     static final int HEADER_BYTES = 44;
@@ -80,13 +82,16 @@ public final class QueueMessageBlock {
 
     private static final int DELIVERY_BITS = 20;
     private static final int DELIVERIES_MASK = (1 << DELIVERY_BITS) - 1;
-    private static final long MILLIS_MASK = (1L << 48) - 1;
+    private static final long LOWER_ID_MASK = (1L << 48) - 1;
+    private static final int MILLIS_BITS = 43;
+    private static final long MILLIS_MASK = (1L << MILLIS_BITS) - 1;
 
     private QueueMessageBlock() {}
 
     /** Returns the message id, counted from 1 in each queue. */
     public static long id(long message) {
-        return RawMemory.getLong(message) & ID_MAX;
+        long upperBits = RawMemory.getLong(message + PUBLISHED_OFFSET) >>> MILLIS_BITS;
+        return (upperBits << 48 & ID_MAX) | (RawMemory.getLong(message) & LOWER_ID_MASK);
     }
 
     public static QueueMessageState state(long message) {
@@ -356,8 +361,10 @@ public final class QueueMessageBlock {
             int maxDeliveries,
             int payloadLength,
             int priorityAndFlags) {
-        RawMemory.putLong(message, id | (long) queueNumber << 48);
-        RawMemory.putLong(message + PUBLISHED_OFFSET, (published & MILLIS_MASK) | (long) maxDeliveries << 48);
+        RawMemory.putLong(message, (id & LOWER_ID_MASK) | (long) queueNumber << 48);
+        RawMemory.putLong(
+                message + PUBLISHED_OFFSET,
+                (published & MILLIS_MASK) | id >>> 48 << MILLIS_BITS | (long) maxDeliveries << 48);
         RawMemory.putInt(message + PAYLOAD_LENGTH_OFFSET, payloadLength);
         RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, 0);
         RawMemory.putInt(message + DELIVERY_COUNT_OFFSET, priorityAndFlags);

@@ -3,6 +3,7 @@ package io.synap.engine.queue;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.oplog.Incarnations;
 
 /**
  * The READY messages of a queue, ordered by priority and id, except for messages that were requeued at the tail.
@@ -208,8 +209,8 @@ final class ReadyMessages {
                 : 0;
     }
 
-    /** Orders by descending priority, then by id, which has 48 bits. */
+    /** Orders by descending priority, then by id. */
     private static long major(int priority, long id) {
-        return ((PRIORITIES - 1L - priority) << 48) | id;
+        return ((PRIORITIES - 1L - priority) << Incarnations.NUMBER_BITS) | id;
     }
 }

@@ -3,6 +3,7 @@ package io.synap.engine.queue;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.LargeValueHandle;
@@ -44,6 +45,7 @@ public final class ShardQueueStore implements DataTypeStore {
 
     private final QueueMemory memory;
     private final ReadinessListener readinessListener;
+    private final ShardIncarnation incarnation;
     private final NameTable<Queue> queues;
 
     /** The next message ids of deleted queues, so that a recreated queue can continue its ids. */
@@ -63,6 +65,7 @@ public final class ShardQueueStore implements DataTypeStore {
     public ShardQueueStore(ShardResources resources) {
         memory = new QueueMemory(resources);
         readinessListener = resources.readiness();
+        incarnation = resources.incarnation();
         queues = new NameTable<>(resources.hashSeed());
         tombstones = new DeletedQueueTombstones(memory.units);
         schedule = new OrderedIndex(memory.nodes);
@@ -171,7 +174,8 @@ public final class ShardQueueStore implements DataTypeStore {
                     RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
             queue = add(name, number);
             long nextId = tombstones.takeNextId(name);
-            queue.nextId = (modeAndFlags & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1;
+            queue.nextId =
+                    Math.max((modeAndFlags & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1, incarnation.start());
             outcome.markApplied(0);
             outcome.setNumber(1);
         } else {
@@ -290,7 +294,7 @@ public final class ShardQueueStore implements DataTypeStore {
     public void skipPossiblyLostIds() {
         for (Queue queue : queues.all()) {
             memory.units.beforeChange(queue);
-            queue.startNextIdEpoch();
+            queue.startNextIdEpoch(incarnation);
         }
     }
 

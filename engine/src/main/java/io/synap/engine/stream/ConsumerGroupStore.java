@@ -3,6 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
@@ -11,7 +12,6 @@ import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.EncodedOperation;
-import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.SharedGroupOperation.Config;
@@ -239,9 +239,9 @@ final class ConsumerGroupStore {
      * Skips a range of delivery numbers. A crash may have lost deliveries whose receipts consumers still hold, and
      * these must not match later deliveries.
      */
-    void skipDeliveryNumbers(SharedConsumerGroup group) {
+    void skipDeliveryNumbers(SharedConsumerGroup group, ShardIncarnation incarnation) {
         units.beforeChange(group);
-        group.deliveryCounter += EpochSequenceNumbers.SKIPPED;
+        group.deliveryCounter = incarnation.skipLost(group.deliveryCounter);
     }
 
     long nextDeadline() {

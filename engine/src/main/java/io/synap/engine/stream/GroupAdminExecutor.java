@@ -64,7 +64,7 @@ final class GroupAdminExecutor {
         SharedConsumerGroup group = groupStore.create(room, RawMemory.toArray(name, nameLength), request.config());
         seek(group, request.start());
         group.entriesRead = request.entriesRead();
-        group.deliveryCounter = request.lastDelivery();
+        group.deliveryCounter = Math.max(request.lastDelivery(), rooms.incarnation.start());
         if (request.config().retainsUnprocessed()) {
             // This group keeps retention from removing events that it has not acknowledged.
             rooms.reapplyRetention(room);

@@ -92,7 +92,7 @@ final class RoomImageLoader {
     /** Adds the next history file to a copied room, like {@link #addCopiedChunk}. */
     void addCopiedFile(StreamRoom room, long item, long sequence) {
         SealedHistoryFile file = readFile(room, item);
-        file.markCopied(sequence << RoomOperationExecutor.EVENT_INDEX_BITS);
+        file.markCopied(RoomOperationExecutor.nextAppendPosition(store, sequence));
         store.historyFiles.add(room, file);
         retention.rescheduleAgeTrim(room);
     }
@@ -121,10 +121,10 @@ final class RoomImageLoader {
     void addCopiedChunk(StreamRoom room, long item, long sequence) {
         StreamEventChunk chunk = readChunk(room, item);
         if (chunk != null) {
+            long firstPosition = RoomOperationExecutor.nextAppendPosition(store, sequence);
             for (int index = 0; index < chunk.count(); index++) {
                 if (StoredStreamEvent.hasAnyFlag(chunk.event(index), StoredStreamEvent.CAUSAL)) {
-                    StoredStreamEvent.setAppendPosition(
-                            chunk.event(index), sequence << RoomOperationExecutor.EVENT_INDEX_BITS | index);
+                    StoredStreamEvent.setAppendPosition(chunk.event(index), firstPosition | index);
                 }
             }
             var _ = indexChunk(room, chunk, 0);

@@ -32,10 +32,10 @@ final class RoomOperationExecutor {
     private static final int FIELD_COUNT_OFFSET = 7;
 
     /**
-     * An event's append position orders it within the shard. It is the operation's sequence, followed by this many bits
+     * An event's append position orders it within the shard. It is the operation's append number, followed by this many bits
      * for the event's index in the operation.
      */
-    static final int EVENT_INDEX_BITS = 16;
+    private static final int EVENT_INDEX_BITS = 16;
 
     /** The maximum number of events in one append. */
     static final int EVENTS_PER_APPEND_MAX = (1 << EVENT_INDEX_BITS) - 1;
@@ -164,13 +164,14 @@ final class RoomOperationExecutor {
                 eventsAddress,
                 EncodedOperation.valueAddress(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
         startIdGenerator(room, now);
-        // After a crash (skipPending), the first append skips the offsets that lost events may have had.
+        // After a crash or a recovery, the first append skips the offsets that lost events may have had.
         room.nextOffset = room.appendOffset();
         room.skipPending = false;
+        long firstPosition = nextAppendPosition(store, sequence);
         for (int i = 0; i < count; i++) {
             var _ = idGenerator.next(body, now);
             outcome.addItem(null, room.nextOffset);
-            appendEvent(room, (sequence << EVENT_INDEX_BITS) | i, now, sink);
+            appendEvent(room, firstPosition | i, now, sink);
         }
         room.lastIdMillis = idGenerator.millis;
         room.lastIdNumber = idGenerator.number;
@@ -184,6 +185,11 @@ final class RoomOperationExecutor {
         store.historyFiles.candidates.onRoomChanged(room);
         outcome.markApplied(room.epoch);
         store.notifyReady(room);
+    }
+
+    /** Returns the append position of the first event that an operation adds. */
+    static long nextAppendPosition(ShardStreamStore store, long sequence) {
+        return store.incarnation.nextAppendNumber(sequence) << EVENT_INDEX_BITS;
     }
 
     /**

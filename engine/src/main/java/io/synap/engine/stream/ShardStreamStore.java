@@ -3,6 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.HandleTable;
 import io.synap.engine.memory.KeyHash;
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardStreamStore implements DataTypeStore {
     private final ReadinessListener readinessListener;
+    final ShardIncarnation incarnation;
     private final long hashSeed;
     private final ShardRoomIndex roomIndex;
     /** The database in which rooms are found and listed. */
@@ -83,6 +85,7 @@ public final class ShardStreamStore implements DataTypeStore {
      */
     public ShardStreamStore(ShardResources resources, LongSupplier time) {
         this.readinessListener = resources.readiness();
+        this.incarnation = resources.incarnation();
         this.hashSeed = resources.hashSeed();
         this.roomIndex = new ShardRoomIndex(hashSeed, resources.units());
         this.nodes = new SlabAllocator(resources.pool());
@@ -303,7 +306,7 @@ public final class ShardStreamStore implements DataTypeStore {
             room.skipPending = true;
             RoomConsumerGroups roomGroups = room.groups;
             if (roomGroups != null) {
-                roomGroups.all().forEach(groups::skipDeliveryNumbers);
+                roomGroups.all().forEach(group -> groups.skipDeliveryNumbers(group, incarnation));
             }
         }
     }

@@ -8,6 +8,7 @@ import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.tiering.HistoryFileOwner;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.tiering.HistoryFileCacheMissException;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Offsets count up from 0 and are never reused. Ids are two unsigned numbers, milliseconds and a sequence number, as
  * in Redis Streams, and increase with the offsets. Removed events leave gaps, which all methods skip. If a crash may
- * have lost events, the next append also leaves a gap, so that their offsets are not reused. The {@link #epoch}
+ * have lost events, the next append also leaves a gap, so that their offsets are not reused. In a recovered shard, every
+ * room continues at the shard's {@linkplain Incarnations incarnation}, even if it is created later. The {@link #epoch}
  * distinguishes the room from earlier rooms of the same name.
  *
  * <p>Reads proceed in slices: each call is bounded and returns the offset to continue from. Events that are removed
@@ -190,20 +192,35 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
 
     /** The offset that an event would get now. */
     public long appendOffset() {
-        return skipPending ? nextOffset + EpochSequenceNumbers.SKIPPED : nextOffset;
+        return skipPending ? store.incarnation.skipLost(nextOffset) : Math.max(nextOffset, store.incarnation.start());
     }
 
-    /** The number of events from this offset on, including removed ones. */
+    /** Whether a recovery may have lost an event at this offset, which no later event will get. */
+    public boolean isSkippedByRecovery(long offset) {
+        return offset >= nextOffset && offset < store.incarnation.start();
+    }
+
+    /** The number of events from this offset on, which may include removed ones. */
     public long countOffsetsFrom(long offset) {
+        if (Incarnations.isRecovered(nextOffset) && nextOffset - offset > length) {
+            long next = ceiling(offset);
+            return next < 0 ? 0 : countLiveEventsFrom(next);
+        }
         return countOffsetsFrom(offset, firstOffset(), nextOffset, length);
     }
 
-    /** Like {@link #countOffsetsFrom(long)}, for a room with these bounds and this number of events. */
+    /**
+     * Like {@link #countOffsetsFrom(long)}, for a room with these bounds and this number of events. The result is an
+     * estimate if the offset lies within the gap before an incarnation, or between two such gaps.
+     */
     public static long countOffsetsFrom(long offset, long first, long next, long length) {
         if (offset >= next) {
             return 0;
         }
         long from = Math.max(offset, first);
+        if (Incarnations.isRecovered(next) && next - from > length) {
+            return from - first < length ? length - (from - first) : length;
+        }
         // A room without gaps needs only a subtraction. Otherwise the offsets that were skipped after a crash must be
         // left out of the count.
         return next - first == length ? next - from : EpochSequenceNumbers.count(from, next);
@@ -212,8 +229,8 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     /** Counts existing events from this offset on. */
     long countLiveEventsFrom(long offset) {
         // No event was removed from the middle, so the offsets give the count.
-        if (length == countOffsetsFrom(firstOffset())) {
-            return countOffsetsFrom(offset);
+        if (length == EpochSequenceNumbers.count(firstOffset(), nextOffset) || length == nextOffset - firstOffset()) {
+            return countOffsetsFrom(offset, firstOffset(), nextOffset, length);
         }
         int chunkIndex = chunkOf(offset);
         int eventsBeforeInChunk = chunk(chunkIndex).ceilingIndex(offset);
@@ -246,8 +263,10 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
             return true;
         }
         long nextExisting = ceiling(offset);
-        // The offset was used unless a gap that was skipped after a crash lies between it and the next existing event.
-        return EpochSequenceNumbers.isContiguous(offset, nextExisting < 0 ? nextOffset - 1 : nextExisting);
+        long next = nextExisting < 0 ? nextOffset - 1 : nextExisting;
+        long incarnation = store.incarnation.start();
+        // The offset was used unless the gap of a crash or a recovery lies between it and the next existing event.
+        return EpochSequenceNumbers.isContiguous(offset, next) && (offset >= incarnation || next < incarnation);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.synap.engine.topic;
 
 import io.synap.engine.assignment.PartitionAssignor;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
@@ -9,7 +10,6 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.oplog.Bytes;
-import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.TopicOperation.CreateGroup;
@@ -204,8 +204,11 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     /** Starts a new generation with a new assignment. */
-    void rebalance(long now) {
-        generation += isGenerationSkipPending ? EpochSequenceNumbers.SKIPPED + 1 : 1;
+    void rebalance(long now, ShardIncarnation incarnation) {
+        generation = 1
+                + (isGenerationSkipPending
+                        ? incarnation.skipLost(generation)
+                        : Math.max(generation, incarnation.start()));
         isGenerationSkipPending = false;
         assignedMillis = now;
         List<ConsumerGroupMember> sorted = indexMembers();

@@ -3,6 +3,7 @@ package io.synap.engine.topic;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.NameTable;
@@ -46,6 +47,8 @@ public final class ShardTopicStore implements DataTypeStore {
     /** The registry through which open snapshots copy a topic or group before it changes. */
     private final CopyOnWriteUnitRegistry units;
 
+    private final ShardIncarnation incarnation;
+
     private final NameTable<TopicMetadata> topics;
     private final NameTable<ExclusiveConsumerGroup> groups;
     /** All members of all groups, ordered by the end of their sessions. */
@@ -58,6 +61,7 @@ public final class ShardTopicStore implements DataTypeStore {
 
     public ShardTopicStore(ShardResources resources) {
         units = resources.units();
+        incarnation = resources.incarnation();
         topics = new NameTable<>(resources.hashSeed());
         groups = new NameTable<>(resources.hashSeed());
     }
@@ -277,7 +281,7 @@ public final class ShardTopicStore implements DataTypeStore {
         units.beforeChange(group);
         group.grow(partitions);
         if (!group.members().isEmpty()) {
-            group.rebalance(now);
+            group.rebalance(now, incarnation);
         }
         return null;
     }
@@ -353,7 +357,7 @@ public final class ShardTopicStore implements DataTypeStore {
             }
             if ((stopsCooperating || join.generation() == group.generation())
                     && group.releaseRevokedPartitions(existing)) {
-                group.rebalance(now);
+                group.rebalance(now, incarnation);
             }
             return null;
         }
@@ -369,7 +373,7 @@ public final class ShardTopicStore implements DataTypeStore {
             group.transferPartitions(existing, added);
         }
         membersByDeadline.add(added);
-        group.rebalance(now);
+        group.rebalance(now, incarnation);
         return null;
     }
 
@@ -381,7 +385,7 @@ public final class ShardTopicStore implements DataTypeStore {
         units.beforeChange(group);
         membersByDeadline.remove(member);
         group.remove(member);
-        group.rebalance(now);
+        group.rebalance(now, incarnation);
         return null;
     }
 
@@ -430,7 +434,7 @@ public final class ShardTopicStore implements DataTypeStore {
         group.commit(reset.offsets());
         // Starting another generation fences commits that are based on the old offsets.
         if (!group.members().isEmpty()) {
-            group.rebalance(now);
+            group.rebalance(now, incarnation);
         }
         return null;
     }
@@ -473,7 +477,7 @@ public final class ShardTopicStore implements DataTypeStore {
             expired++;
         }
         for (ExclusiveConsumerGroup group : changed) {
-            group.rebalance(now);
+            group.rebalance(now, incarnation);
             usedBytes.add(group.usedBytes());
         }
         return expired;

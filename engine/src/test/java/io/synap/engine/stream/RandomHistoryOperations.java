@@ -1,6 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.oplog.SharedGroupOperation;
@@ -79,7 +80,14 @@ final class RandomHistoryOperations {
             case 25 ->
                 new SharedGroupOperation.Redrive(name, group, new Selection.Matching(0, Bytes.EMPTY, 0, 0), 5, 0);
             case 26, 27, 28 -> new ShardControlOperation.ExpireDueItems(random.nextInt(1, 300));
-            case 29 -> random.nextInt(10) == 0 ? new ShardControlOperation.SkipSequences() : remove();
+            case 29 ->
+                switch (random.nextInt(20)) {
+                    case 0, 1 -> new ShardControlOperation.SkipSequences();
+                    case 2 ->
+                        new ShardControlOperation.StartIncarnation(
+                                random.nextLong(Incarnations.MIN, 30 * Incarnations.MIN));
+                    default -> remove();
+                };
             default ->
                 new SharedGroupOperation.Read(name, group, consumer, count(), bytes(), random.nextInt(5) == 0, 0, 10);
         };

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.oplog.SharedGroupOperation;
@@ -18,12 +20,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Simulates a shard that lost its last operations, as after a power failure. No data type may reuse the lost versions,
  * IDs or offsets, and log replay must give the same state.
  */
 class SkippedNumbersTest {
+    /** All bits above the lower 48 are set, and the second number carries into them. */
+    private static final long INCARNATION = 31 * Incarnations.MIN - 2;
+
     private static final Bytes ROOM = RoomEngineFixture.name("room");
     private static final Bytes GROUP = Bytes.utf8("workers");
     private static final Bytes JOBS = RoomEngineFixture.name("jobs");
@@ -96,6 +103,140 @@ class SkippedNumbersTest {
         }
     }
 
+    private static void assertAllNumbersReach(long incarnation, List<String> seen) {
+        assertThat(seen)
+                .doesNotHaveDuplicates()
+                .filteredOn(line -> !line.startsWith("id ") && !line.startsWith("receipt "))
+                .isNotEmpty()
+                .allSatisfy(line -> assertThat(Long.parseLong(line.substring(line.indexOf(' ') + 1)))
+                        .as(line)
+                        .isBetween(incarnation, incarnation + 100));
+    }
+
+    @Test
+    void allNumbersOfARecoveredShardStartAtItsIncarnation() {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            prepare(store);
+            List<String> before = work(store, 1);
+            store.apply(new ShardControlOperation.StartIncarnation(INCARNATION));
+            List<String> after = work(store, 2);
+            after.addAll(work(store, 3));
+            after.addAll(work(store, 4));
+
+            assertAllNumbersReach(INCARNATION, after);
+            assertThat(after).doesNotContainAnyElementsOf(before);
+        }
+    }
+
+    @Test
+    void queuesRoomsAndGroupsThatAreCreatedAfterARecoveryStartAtTheIncarnation() throws IOException {
+        try (RoomEngineFixture store = new RoomEngineFixture(1);
+                RoomEngineFixture restored = new RoomEngineFixture(2)) {
+            store.apply(new ShardControlOperation.StartIncarnation(INCARNATION));
+            restored.restore(store.image().toByteArray(), store.shard.sequence(), store.now);
+            prepare(restored);
+
+            assertAllNumbersReach(INCARNATION, work(restored, 1));
+        }
+    }
+
+    @Test
+    void twoRecoveriesOfOneStateGiveDifferentReceiptsForTheSameMessage() {
+        List<String> receipts = new ArrayList<>();
+        for (long incarnation : new long[] {Incarnations.MIN, 2 * Incarnations.MIN}) {
+            try (RoomEngineFixture store = new RoomEngineFixture()) {
+                prepare(store);
+                store.apply(new ShardControlOperation.StartIncarnation(incarnation));
+                receipts.add(work(store, 1).getLast());
+            }
+        }
+        assertThat(receipts)
+                .allMatch(receipt -> receipt.startsWith("receipt 1-"))
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void counterThatIsAboveTheIncarnationSkipsAhead() {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            store.fill("room", 1);
+            store.room("room").nextOffset = INCARNATION + 5;
+            store.apply(new ShardControlOperation.StartIncarnation(INCARNATION));
+
+            assertThat(store.room("room").appendOffset()).isEqualTo(INCARNATION + 5 + EpochSequenceNumbers.SKIPPED);
+        }
+    }
+
+    @Test
+    void recoveredQueueDeliversByPriorityAndThenByAge() {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            store.apply(new ShardControlOperation.StartIncarnation(INCARNATION));
+            store.apply(new QueueOperation.Configure(JOBS, QueueOperation.ConfigureMode.EITHER, Map.of()));
+            // Delayed messages become ready out of order, so an index sorts them.
+            for (int priority : new int[] {1, 8, 1, 9, 8}) {
+                long delayMillis = 100 - store.log.size();
+                store.apply(new QueueOperation.Publish(
+                        JOBS,
+                        List.of(new QueueOperation.Message(
+                                Bytes.utf8("job"), priority, delayMillis, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of()))));
+            }
+            store.now += 100;
+            store.apply(new ShardControlOperation.ExpireDueItems(10));
+            List<Long> ids = new ArrayList<>();
+            store.apply(new QueueOperation.Receive(JOBS, Bytes.utf8("c"), 5, 0, false), message -> {
+                ids.add(QueueMessageBlock.id(message) - INCARNATION);
+                assertThat(QueueMessageBlock.publishedMillis(message)).isEqualTo(store.now - 100);
+            });
+
+            assertThat(ids).containsExactly(3L, 1L, 4L, 0L, 2L);
+        }
+    }
+
+    @Test
+    void gapsOfRecoveriesAreNotCountedAsEvents() {
+        long first = Incarnations.MIN + 12_345;
+        long second = first + 5_000_000;
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            store.fill("room", 3);
+            store.apply(new ShardControlOperation.StartIncarnation(first));
+            store.fill("room", 4);
+            StreamRoom room = store.room("room");
+            assertThat(List.of(0L, 2L, 3L, first + 1))
+                    .map(offset -> StreamRoom.countOffsetsFrom(offset, 0, first + 4, 7))
+                    .containsExactly(7L, 5L, 4L, 3L);
+            store.apply(new ShardControlOperation.StartIncarnation(second));
+            store.fill("room", 2);
+
+            assertThat(List.of(0L, 2L, 30L, first + 1, first + 30, second + 1, second + 2))
+                    .map(room::countOffsetsFrom)
+                    .containsExactly(9L, 7L, 6L, 5L, 2L, 1L, 0L);
+            assertThat(List.of(2L, 3L, first + 3, first + 4, second))
+                    .map(room::everContained)
+                    .containsExactly(true, false, true, false, true);
+        }
+    }
+
+    @Test
+    void correlatedEventsStayInOrderAcrossARecovery() {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            List<String> appended = new ArrayList<>();
+            for (long incarnation : new long[] {Incarnations.MIN, 3 * Incarnations.MIN, INCARNATION}) {
+                appended.add(store.add("room", "*", "correlation_id", "order"));
+                appended.add(store.add("room", "*", "correlation_id", "order"));
+                store.apply(new ShardControlOperation.StartIncarnation(incarnation));
+            }
+            appended.add(store.add("room", "*", "correlation_id", "order"));
+            List<String> found = new ArrayList<>();
+            var _ = RoomEngineFixture.withText(
+                    "order",
+                    (id, length) -> store.shard
+                            .streams()
+                            .findByCorrelationId(
+                                    id, length, 0, 100, (_, event) -> found.add(RoomEngineFixture.idOf(event))));
+
+            assertThat(found).isEqualTo(appended);
+        }
+    }
+
     @Test
     void offsetGapLeftByCrashRecoveryIsNotCountedAsEvents() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
@@ -161,18 +302,26 @@ class SkippedNumbersTest {
         }
     }
 
-    @Test
-    void sequenceGapsLeftByCrashRecoverySurviveLogReplayAndSnapshotRestore() throws IOException {
+    static List<Operation> skips() {
+        return List.of(
+                new ShardControlOperation.SkipSequences(), new ShardControlOperation.StartIncarnation(INCARNATION));
+    }
+
+    @ParameterizedTest
+    @MethodSource("skips")
+    void skippedNumbersSurviveLogReplayAndSnapshotRestore(Operation skip) throws IOException {
         try (RoomEngineFixture store = new RoomEngineFixture(1);
                 RoomEngineFixture replayed = new RoomEngineFixture(2);
                 RoomEngineFixture restored = new RoomEngineFixture(3)) {
             prepare(store);
-            store.apply(new ShardControlOperation.SkipSequences());
+            store.apply(skip);
+            work(store, 0);
+            store.apply(skip);
             byte[] image = store.image().toByteArray();
             long sequence = store.shard.sequence();
             int logged = store.log.size();
             work(store, 1);
-            store.apply(new ShardControlOperation.SkipSequences());
+            store.apply(skip);
             work(store, 2);
             replayed.replay(store.log);
             restored.restore(image, sequence, store.now);

@@ -1,5 +1,7 @@
 package io.synap.replication.history;
 
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.oplog.Incarnations;
 import java.util.function.Supplier;
 
 /**
@@ -20,7 +22,11 @@ public final class AppliedOperationCounter {
 
     public synchronized long count() {
         ShardSequenceVector current = applied.get();
-        count += lastSequences.countUntil(current);
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            if (!Incarnations.liesBetween(lastSequences.get(shard), current.get(shard))) {
+                count += lastSequences.countUntil(current, shard);
+            }
+        }
         lastSequences = current;
         return count;
     }

@@ -1,5 +1,7 @@
 package io.synap.replication.history;
 
+import java.util.Optional;
+
 /**
  * A period of a data directory's life in which no operation was lost, like a replication ID in Redis or a timeline in
  * PostgreSQL. Within a history, a vector of sequences identifies the state exactly. Two histories share only the
@@ -23,14 +25,15 @@ public record ReplicationHistory(ReplicationHistoryId id, Origin origin, long st
     }
 
     /**
-     * Returns whether this history began with a possible loss of operations that clients saw, and has served no request
-     * yet. The latter holds if any shard is still at the branch point, because all shards skip sequence numbers before
-     * requests are served.
+     * Returns the cause of this history, if it began with a possible loss of operations that clients saw, and has not
+     * skipped their numbers yet. The latter holds if any shard is still at the branch point.
      */
-    public boolean beginsAfterLossAt(ShardSequenceVector sequences) {
+    public Optional<Cause> unfinishedForkAt(ShardSequenceVector sequences) {
         return origin instanceof Origin.Branched branched
-                && branched.cause() != Cause.HARD_STOP
-                && branched.branch().equalsInAnyShard(sequences);
+                        && branched.cause() != Cause.HARD_STOP
+                        && branched.branch().equalsInAnyShard(sequences)
+                ? Optional.of(branched.cause())
+                : Optional.empty();
     }
 
     /** Why a new history was started. */
@@ -42,6 +45,11 @@ public record ReplicationHistory(ReplicationHistoryId id, Origin origin, long st
         REPAIR,
         RESTORE,
         /** A replica became the primary. The former primary may have had operations that the replica never received. */
-        PROMOTION
+        PROMOTION;
+
+        /** Whether any amount of the previous history may be missing, including its own crashes and recoveries. */
+        public boolean isRecovery() {
+            return this == REPAIR || this == RESTORE || this == PROMOTION;
+        }
     }
 }

@@ -53,7 +53,7 @@ public final class ShardSequenceVector {
 
     /**
      * The number of operations up to this position, modulo 2^32 in each shard. Equal positions have equal totals; for the
-     * distance of two positions, use {@link #countUntil}.
+     * distance of two positions, use {@link #countUntil}. A recovery adds an arbitrary amount.
      */
     public long total() {
         return Arrays.stream(sequences).map(EpochSequenceNumbers::count).sum();

@@ -13,7 +13,7 @@ import io.synap.replication.files.Crc32cChecksum;
  *  8  i64  time            milliseconds since 1970
  * 16  u8   type            operations, mark, start, close
  * 17  u24  part count      operations only
- * 20  parts, each: u16 shard | u48 sequence, then the encoded operation
+ * 20  parts, each: u11 shard | u5 upper bits of the sequence | u48 its lower bits, then the encoded operation
  *     zeros up to the length
  * </pre>
  *
@@ -51,7 +51,7 @@ final class WalRecordFormat {
     private static final int SYNCED_SEGMENT = 24;
 
     private static final int SYNCED_OFFSET = 32;
-    private static final long SEQUENCE_MASK = (1L << 48) - 1;
+    private static final int SHARD_BITS = 11;
 
     private WalRecordFormat() {}
 
@@ -82,15 +82,15 @@ final class WalRecordFormat {
 
     /** Packs a shard and a sequence into the header of one part of a record. */
     static long part(int shard, long sequence) {
-        return shard | sequence << 16;
+        return shard | sequence >>> 48 << SHARD_BITS | sequence << 16;
     }
 
     static int shard(long part) {
-        return (int) part & 0xffff;
+        return (int) part & (1 << SHARD_BITS) - 1;
     }
 
     static long sequence(long part) {
-        return part >>> 16 & SEQUENCE_MASK;
+        return (part & 0xffff) >>> SHARD_BITS << 48 | part >>> 16;
     }
 
     /**

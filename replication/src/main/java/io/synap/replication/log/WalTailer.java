@@ -162,7 +162,7 @@ public final class WalTailer implements Closeable {
             throw damaged("shard %d goes from sequence %d to %d".formatted(shard, readSequences[shard], sequence));
         }
         boolean isAfterStart = sequence > startSequences[shard];
-        if (isAfterStart) {
+        if (isAfterStart && !EncodedOperation.startsIncarnation(operationAddress())) {
             // A sequence number has an epoch in its upper bits, so a jump to another epoch must not count as that many
             // operations.
             operationCount += EpochSequenceNumbers.count(sequence - readSequences[shard]);

@@ -192,7 +192,7 @@ public final class ClusterQuorumRecovery implements Closeable {
             if (withTail) {
                 branchHistoryAndApplyTail();
             }
-            // Start a new epoch, because clients may hold the versions and offsets of lost writes.
+            // Start an incarnation, because clients may hold the versions and offsets of lost writes.
             var _ = persistence.promote();
             files.rename(raftDirectory, directory.resolve(FORMER_LOG_PREFIX + formerClusterId.getUuid()));
             files.syncDirectory(directory);

@@ -16,6 +16,9 @@ public final class FeatureLevelFile {
     /** The name of the file. */
     public static final String NAME = "FEATURE_LEVEL";
 
+    /** The system record that stores the level within the data. */
+    public static final String RECORD_NAME = "feature-level";
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelFile.class);
     private static final String HEADER = "synap-feature-level 1\n";
 

@@ -25,6 +25,16 @@ public final class ManifestFile {
         return files.exists(directory.resolve(NAME));
     }
 
+    /** Whether the directory is an unused backup; see {@link StorageManifest#isCopy}. False if its manifest is damaged. */
+    public static boolean isCopy(FileStore files, Path directory) throws IOException {
+        try {
+            return exists(files, directory) && read(files, directory).isCopy();
+        } catch (CorruptDataException e) {
+            // The recovery reports the damage, with its remedy.
+            return false;
+        }
+    }
+
     /** Replaces the manifest durably. */
     public static void write(FileStore files, Path directory, StorageManifest manifest) throws IOException {
         ChecksummedTextFile.write(files, directory, NAME, print(manifest));

@@ -1,6 +1,7 @@
 package io.synap.replication.snapshot;
 
 import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
@@ -115,13 +116,20 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
                 if (sequence > branchPoint) {
                     // Check that the gap exists, because older Synap versions did not skip sequences at the start of a
                     // history.
-                    long firstAfterGap = branchPoint + EpochSequenceNumbers.SKIPPED;
+                    long firstAfterGap = startsIncarnation(branched, branchPoint, historyEnd)
+                            ? Incarnations.next(branchPoint, candidate.startedMillis())
+                            : branchPoint + EpochSequenceNumbers.SKIPPED;
                     return sequence < firstAfterGap && firstAfterGap <= historyEnd;
                 }
                 historyEnd = branchPoint;
             }
         }
         return false;
+    }
+
+    private static boolean startsIncarnation(ReplicationHistory.Origin.Branched origin, long branchPoint, long end) {
+        return origin.cause() != ReplicationHistory.Cause.HARD_STOP
+                && Incarnations.isRecovered(origin.cause().isRecovery() ? end : branchPoint);
     }
 
     /**

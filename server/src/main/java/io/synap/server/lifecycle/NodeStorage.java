@@ -14,6 +14,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.OperationLog;
@@ -49,6 +50,7 @@ import io.synap.server.data.collection.OffHeapMemberBuffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -145,15 +147,14 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence = persistenceConfig.enabled()
                     ? NodePersistence.open(
                             persistenceConfig.dir(),
-                            persistenceOptions(config, replicaOf),
+                            persistenceOptions(config, replicaOf, files),
                             files,
                             engine,
                             platform.wallClock(),
                             random)
                     : null;
-            if (persistence != null && replicaOf.isPrimary() && bootstrapsAfterDataLoss(config, persistence)) {
-                // Promotion starts a separate replication history, like a changed replication ID in Redis.
-                var _ = persistence.promote();
+            if (persistence != null && replicaOf.isPrimary() && bootstrapsWithData(config, files)) {
+                forkAfterDataLoss(persistence, ShardSequenceVector.of(engine::sequence));
             }
             replicatedLog = persistence == null ? null : createReplicatedLog(config, replicaOf, persistence, engine);
             DataNode node = createNode(config, engine, persistence, replicatedLog, platform, random);
@@ -236,24 +237,31 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         // The last argument is the leader lease for linearizable reads; 0 disables leases.
         return new ReplicatedLog(
                 persistence.log(),
-                persistenceOptions(config, replicaOf).log(),
+                walOptions(config, replicaOf),
                 ShardSequenceVector.of(engine::sequence),
                 config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0);
     }
 
-    /**
-     * Whether the node bootstraps a cluster from existing data that may lack acknowledged writes, such as after an
-     * unclean shutdown. It must then skip ahead in its sequence numbers, so that those of the lost writes are not
-     * reused.
-     */
-    private static boolean bootstrapsAfterDataLoss(SynapConfig config, NodePersistence persistence) throws IOException {
-        RecoveryReport recovery = persistence.recovery();
+    /** Whether the node may bootstrap a cluster from the data of a standalone server or a backup. */
+    private static boolean bootstrapsWithData(SynapConfig config, FileStore files) throws IOException {
         return config.cluster().enabled()
                 && config.cluster().keepData()
-                && !AppliedIndex.isMember(persistence.files(), persistence.directory())
-                && recovery.sequences().total() > 0
-                && (recovery.history().beginsAfterLossAt(recovery.sequences())
-                        || !(recovery.endState() instanceof WalEndState.Closed));
+                && !AppliedIndex.isMember(files, config.persistence().dir());
+    }
+
+    /**
+     * Starts another replication history if the data may lack acknowledged writes, such as after an unclean shutdown or
+     * a restore, so that the numbers of those writes are not reused.
+     */
+    private static void forkAfterDataLoss(NodePersistence persistence, ShardSequenceVector sequences)
+            throws IOException {
+        RecoveryReport recovery = persistence.recovery();
+        Optional<ReplicationHistory.Cause> loss = recovery.history().unfinishedForkAt(sequences);
+        boolean mayHaveLostWrites = loss.isPresent() || !(recovery.endState() instanceof WalEndState.Closed);
+        if (loss.filter(ReplicationHistory.Cause::isRecovery).isPresent()
+                || (mayHaveLostWrites && sequences.total() > 0)) {
+            var _ = persistence.fork(loss.orElse(ReplicationHistory.Cause.UNCLEAN_START));
+        }
     }
 
     /**
@@ -428,14 +436,27 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         return policy.countsFrequency() ? LruLfuMode.LFU : LruLfuMode.LRU;
     }
 
-    private static PersistenceOptions persistenceOptions(SynapConfig config, ReplicaOfState replicaOf) {
+    /** The log of a member gets its operations from Raft, so it recovers like that of a replica. */
+    private static PersistenceOptions persistenceOptions(SynapConfig config, ReplicaOfState replicaOf, FileStore files)
+            throws IOException {
+        // A backup that nobody has restored must start its own history before a cluster is bootstrapped from it.
+        boolean bootstrapsFromBackup = bootstrapsWithData(config, files)
+                && ManifestFile.isCopy(files, config.persistence().dir());
+        return new PersistenceOptions(
+                walOptions(config, replicaOf),
+                snapshotOptions(config),
+                Runtime.getRuntime().availableProcessors(),
+                !replicaOf.isPrimary() || (config.cluster().enabled() && !bootstrapsFromBackup));
+    }
+
+    private static WalOptions walOptions(SynapConfig config, ReplicaOfState replicaOf) {
         PersistenceConfig settings = config.persistence();
         DirectMemory direct = DirectMemory.of(config);
         // A Raft member has already synced each write to the Raft log, so its local log needs only a periodic fsync. A
         // spare, which follows a member without a Raft log, keeps the configured policy.
         boolean wouldSyncTwice =
                 config.cluster().enabled() && replicaOf.isPrimary() && settings.fsync() == FsyncPolicy.ALWAYS;
-        WalOptions walOptions = new WalOptions(
+        return new WalOptions(
                 wouldSyncTwice ? FsyncPolicy.EVERYSEC : settings.fsync(),
                 direct.ringBytes(),
                 DirectMemory.INLINE_RECORD_BYTES_MAX,
@@ -443,11 +464,6 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 EXTERNAL_RECORD_BYTES_MAX,
                 settings.segmentBytes(),
                 SYNC_INTERVAL_MILLIS);
-        return new PersistenceOptions(
-                walOptions,
-                snapshotOptions(config),
-                Runtime.getRuntime().availableProcessors(),
-                !replicaOf.isPrimary() || config.cluster().enabled());
     }
 
     /**

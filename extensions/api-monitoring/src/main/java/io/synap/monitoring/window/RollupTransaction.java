@@ -8,6 +8,7 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.request.RequestRecordDecoder;
 import io.synap.monitoring.request.RequestRecordStore;
+import io.synap.protocol.oplog.Incarnations;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -234,8 +235,9 @@ final class RollupTransaction {
 
     private void skipLostBatches(long next) {
         // After a crash, a room's offsets jump by a multiple of 2^32. Only the low 32 bits of the gap are therefore
-        // lost batches.
-        lostBatches += Integer.toUnsignedLong((int) (next - inputOffset));
+        // lost batches. The gap of a recovery gives no count.
+        lostBatches +=
+                Incarnations.liesBetween(inputOffset, next) ? 0 : Integer.toUnsignedLong((int) (next - inputOffset));
         inputOffset = next;
     }
 

@@ -171,7 +171,7 @@ final class ExportRecordReader {
                 || (after.length() > 0 && after.firstOffset() <= first && purgedCount(after) == purgedCount(before));
     }
 
-    /** Returns the number of events removed from within the room's offset range. */
+    /** Returns the number of events removed from within the room's offset range, plus the gaps of recoveries. */
     private static long purgedCount(RoomInfo room) {
         return EpochSequenceNumbers.count(room.firstOffset(), room.nextOffset()) - room.length();
     }

@@ -70,13 +70,15 @@ final class MigrationTarget {
 
     private final DataNode node;
     private final ShardMigrationCommitter committer;
+    private final IncarnationCoordinator incarnations;
     private final AtomicLongArray lastRequestNanos = new AtomicLongArray(HashSlots.SHARDS);
 
     /** The shards whose image is arriving while their source serves them. */
     private final Set<Integer> shardsReceivingImage = ConcurrentHashMap.newKeySet();
 
-    MigrationTarget(DataNode node, ShardMigrationCommitter committer) {
+    MigrationTarget(DataNode node, ShardMigrationCommitter committer, IncarnationCoordinator incarnations) {
         this.node = node;
+        this.incarnations = incarnations;
         this.committer = committer;
         restartTimeouts();
         // A follower receives no migration requests, so its timestamps are stale when it is elected.
@@ -237,10 +239,11 @@ final class MigrationTarget {
 
     /**
      * Returns the placement of a shard after a take-over. Its migration count must exceed all earlier ones, including
-     * those that only a lost group knows, so it is derived from the current time.
+     * those that only a lost group knows, so it is derived from the current time, unless that is behind a known count.
      */
-    static ShardPlacement takeOverPlacement(DataNode node) {
-        return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKE_OVER_EPOCH_JUMP);
+    static ShardPlacement takeOverPlacement(DataNode node, int shard) {
+        long aboveKnown = node.groups().latestPlacement(shard).epoch() + TAKE_OVER_EPOCH_JUMP;
+        return new ShardPlacement(State.SERVED, 0, Math.max(node.time().now() * TAKE_OVER_EPOCH_JUMP, aboveKnown));
     }
 
     /**
@@ -252,7 +255,7 @@ final class MigrationTarget {
     }
 
     /**
-     * Starts serving the shards of lost groups as empty shards.
+     * Starts serving the shards of lost groups as empty shards, whose numbers continue in another incarnation.
      *
      * <p>If this group was restored from a backup, its own shards are still fenced (not served). They keep their data,
      * but are marked as taken over too: a lost group may have acquired one after the backup, and if that group returns,
@@ -261,24 +264,28 @@ final class MigrationTarget {
     NoBody handleTakeOver(ShardRecoveryRequest request, RestoredGroupFence fence)
             throws IOException, InterruptedException {
         long shards = request.shards();
-        ShardPlacement served = takeOverPlacement(node);
+        IncarnationCoordinator.Knowledge known = incarnations.knowledge();
         int[] emptyShardCount = new int[1];
         committer.commit(shards, operations -> {
+            long takenShards = 0;
             for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
                 int shardIndex = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(shardIndex).placement();
+                ShardPlacement served = takeOverPlacement(node, shardIndex);
                 if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
                     // Set AWAY first, which deletes any partly received data.
                     operations.execute(
                             shardIndex,
                             new ShardControlOperation.SetPlacement(
                                     new ShardPlacement(State.AWAY, current.group(), current.epoch())));
-                    operations.execute(shardIndex, new ShardControlOperation.SetPlacement(served));
                     emptyShardCount[0]++;
-                } else if (current.state() == State.SERVED && node.engine().isFenced(shardIndex)) {
-                    operations.execute(shardIndex, new ShardControlOperation.SetPlacement(served));
+                } else if (current.state() != State.SERVED || !node.engine().isFenced(shardIndex)) {
+                    continue;
                 }
+                operations.execute(shardIndex, new ShardControlOperation.SetPlacement(served));
+                takenShards |= 1L << shardIndex;
             }
+            incarnations.startAfterTakeOver(operations, takenShards, known);
         });
         LOG.warn("this group has taken over {} without data", Plural.of(emptyShardCount[0], "shard"));
         // A restored group serves only after it has compared shard ownership with all other groups. Stop waiting for

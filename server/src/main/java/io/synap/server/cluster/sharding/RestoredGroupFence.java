@@ -30,6 +30,7 @@ final class RestoredGroupFence {
     private final DataNode node;
     private final RaftGroupClient raftClient;
     private final ShardMigrationCommitter committer;
+    private final IncarnationCoordinator incarnations;
     private final Supplier<List<Integer>> otherGroups;
 
     // Guarded by this.
@@ -40,7 +41,9 @@ final class RestoredGroupFence {
             DataNode node,
             RaftGroupClient raftClient,
             ShardMigrationCommitter committer,
+            IncarnationCoordinator incarnations,
             Supplier<List<Integer>> otherGroups) {
+        this.incarnations = incarnations;
         this.node = node;
         this.raftClient = raftClient;
         this.committer = committer;
@@ -85,12 +88,15 @@ final class RestoredGroupFence {
         }
     }
 
-    /** Once all groups are reconciled, stores the record and lifts the fence. */
+    /** Once all groups are reconciled, renews the incarnation, stores the record and lifts the fence. */
     synchronized void update() throws IOException, InterruptedException {
         List<Integer> others = otherGroups.get();
         if (arePlacementsCurrent() || others.isEmpty()) {
             setFenced(false);
         } else if (node.role() == ReplicationRole.PRIMARY && (!isFenced || reconciledGroups.containsAll(others))) {
+            if (isFenced) {
+                incarnations.renewAfterRestore();
+            }
             committer.storeRecord(RECORD, raftClient.clusterIdText());
             if (isFenced) {
                 LOG.info("this restored group has stopped waiting for the groups {}, and serves its shards", others);

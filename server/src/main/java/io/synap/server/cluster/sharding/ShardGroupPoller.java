@@ -6,6 +6,7 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -48,16 +49,22 @@ final class ShardGroupPoller {
      */
     private final RestoredGroupFence restoreFence;
 
+    private final IncarnationCoordinator incarnations;
     private final ShardGroupHints hints;
     private final int peerGroup;
+
+    /** The highest incarnation that this member has exchanged with the other group since it became the leader. */
+    private long exchangedIncarnation;
 
     ShardGroupPoller(
             ShardLeaderClientFactory clientFactory,
             TopologyChangeExecutor topologyChanges,
             ShardMigrationCommitter committer,
             RestoredGroupFence restoreFence,
+            IncarnationCoordinator incarnations,
             ShardGroupHints hints,
             int peerGroup) {
+        this.incarnations = incarnations;
         this.restoreFence = restoreFence;
         this.hints = hints;
         this.committer = committer;
@@ -122,6 +129,7 @@ final class ShardGroupPoller {
                                 .withGroup(peerGroup)
                                 .withAdvertised(status.leaderAdvertised().orElse(AdvertisedAddress.UNSET))
                         : null);
+        incarnations.onPoll(peerGroup, status.time());
         boolean isTimeSynced = syncTime(status.time(), roundTripMillis);
         if (node.role() == ReplicationRole.PRIMARY) {
             for (Map.Entry<Integer, Long> entry : status.moves().entrySet()) {
@@ -137,13 +145,27 @@ final class ShardGroupPoller {
                                 : current;
                 return next.members().containsKey(peerGroup) ? next.with(peerGroup, status.members()) : next;
             });
+            exchangeIncarnation(client, status);
             restoreFence.markReconciled(List.of(peerGroup));
             if (peerGroup == ShardGroupTopology.FIRST) {
                 reportGroupsUnknownToFirstGroup(client, status.topology());
             }
+        } else {
+            exchangedIncarnation = 0;
         }
         hints.onPoll(peerGroup, status.revision());
         return isTimeSynced;
+    }
+
+    private void exchangeIncarnation(ShardLeaderClient client, ShardGroupStatus status)
+            throws IOException, InterruptedException {
+        long incarnation = incarnations.highestKnown();
+        if (incarnation > exchangedIncarnation
+                && status.featureLevel() >= FeatureLevel.INCARNATIONS
+                && status.topology().others().contains(groupTopology.ownGroup())) {
+            incarnations.exchange(client, incarnation);
+            exchangedIncarnation = incarnation;
+        }
     }
 
     /**

@@ -105,6 +105,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
      */
     private final RestoredGroupFence restoreFence;
 
+    private final IncarnationCoordinator incarnations;
     private final MigrationTarget migrationTarget;
     private final MigrationFileReceiver fileReceiver;
     private final ShardMigrationScheduler migrations;
@@ -145,12 +146,14 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 new SynchronousQueue<>(),
                 node.scheduler().threadFactory("synap-groups"));
         this.committer = new ShardMigrationCommitter(node);
+        this.incarnations = new IncarnationCoordinator(node, committer);
         this.restoreFence = new RestoredGroupFence(
                 node,
                 clientFactory.raftClient(),
                 committer,
+                incarnations,
                 () -> ClusterTopology.of(storedTopology(node)).others());
-        this.migrationTarget = new MigrationTarget(node, committer);
+        this.migrationTarget = new MigrationTarget(node, committer, incarnations);
         this.fileReceiver = new MigrationFileReceiver(node, committer);
         this.migrations = new ShardMigrationScheduler(log, committer, clientFactory, executor);
         this.rpcClient = new ShardGroupRpcClient(
@@ -162,6 +165,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         this.announcer = new ShardGroupAnnouncer(clientFactory, rpcClient, migrations::migratingShards);
         this.metrics = new ShardGroupTrafficMetrics(announcer::hintsReceived);
         rpcClient.registerHandler(TopologyRpcs.STATUS, this::handleStatus);
+        rpcClient.registerHandler(TopologyRpcs.RECOVERY, incarnations::handleExchange);
         rpcClient.registerHandler(MigrationRpcs.BEGIN_SHARD, migrationTarget::handleBegin);
         rpcClient.registerHandler(MigrationRpcs.SHARD_CHUNK, migrationTarget::handleChunk);
         rpcClient.registerHandler(MigrationRpcs.HOLD_FILES, migrationTarget::handleHoldHistoryFiles);
@@ -171,7 +175,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 MigrationRpcs.TAKE_OVER, request -> migrationTarget.handleTakeOver(request, restoreFence));
         rpcClient.registerHandler(MigrationRpcs.DISCARD_SUPERSEDED, migrationTarget::handleDiscardSuperseded);
         rpcClient.registerHandler(MigrationRpcs.MOVE_SHARD, migrations::move);
-        rpcClient.registerHandler(MigrationRpcs.ABORT_MOVES, migrations::abort);
+        rpcClient.registerHandler(MigrationRpcs.ABORT_MOVES, request -> migrations.abort(request, incarnations));
         rpcClient.registerHandler(TopologyRpcs.ADD_GROUP, topologyChanges::handleAddGroup);
         rpcClient.registerHandler(TopologyRpcs.JOIN, topologyChanges::handleJoin);
         rpcClient.registerHandler(TopologyRpcs.REMOVE_GROUP, topologyChanges::handleRemoveGroup);
@@ -273,14 +277,14 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 for (int group : others) {
                     pollers.computeIfAbsent(
                             group,
-                            same ->
-                                    executor.submit(new ShardGroupPoller(
-                                            clientFactory,
-                                            topologyChanges,
-                                            committer,
-                                            restoreFence,
-                                            rpcClient.hints(),
-                                            group)::run));
+                            same -> executor.submit(new ShardGroupPoller(
+                                    clientFactory,
+                                    topologyChanges,
+                                    committer,
+                                    restoreFence,
+                                    incarnations,
+                                    rpcClient.hints(),
+                                    group)::run));
                 }
                 maintainShards();
                 long waitMillis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL.toMillis();

@@ -148,20 +148,27 @@ final class ShardMigrationScheduler {
     }
 
     /** Aborts the migrations to lost groups, which will never confirm them, and serves those shards again. */
-    NoBody abort(ShardRecoveryRequest request) throws IOException, InterruptedException {
+    NoBody abort(ShardRecoveryRequest request, IncarnationCoordinator incarnations)
+            throws IOException, InterruptedException {
         long shards = request.shards();
         List<Integer> lostGroups = request.lostGroups();
         ensureOnlyMovesTo(lostGroups);
+        IncarnationCoordinator.Knowledge known = incarnations.knowledge();
         committer.commit(shards, operations -> {
+            long abortedShards = 0;
             for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
                 int shard = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(shard).placement();
                 if (current.state() == State.LEAVING && lostGroups.contains(current.group())) {
                     // Serve the shard with a much higher epoch, so that this group wins if the lost target returns.
                     operations.execute(
-                            shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node)));
+                            shard,
+                            new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node, shard)));
+                    abortedShards |= 1L << shard;
                 }
             }
+            // The lost target may have served these shards already.
+            incarnations.startAfterTakeOver(operations, abortedShards, known);
         });
         LOG.warn("the migrations to the lost groups {} are aborted", lostGroups);
         return NoBody.INSTANCE;

@@ -35,6 +35,16 @@ final class TopologyRpcs {
 
     record RegisterGroupRequest(String groupName, List<ClusterMember> members, int groupNumber) {}
 
+    /** The highest incarnation that the sending group knows. */
+    record RecoveryRequest(int group, long incarnation) {}
+
+    /**
+     * What a group knows of recoveries.
+     *
+     * @param ownershipEpochs the epochs of the shards that the sender owns, as far as this group knows
+     */
+    record RecoveryResponse(long incarnation, NavigableMap<Integer, Long> ownershipEpochs) {}
+
     private static final long NOT_OWNED = -1;
     private static final RpcCodec<ClusterTopology> TOPOLOGY =
             SHORT_STRING.convert(ClusterTopology::parse, ClusterTopology::encode);
@@ -117,6 +127,14 @@ final class TopologyRpcs {
                             SIZES.orElse(ShardSizeReport.NO_HISTORY),
                             INT64.orElse(0L)))
             .sinceLevel(FeatureLevel.REBALANCE);
+
+    /** See {@link IncarnationCoordinator}. */
+    static final ShardGroupRpc<RecoveryRequest, RecoveryResponse> RECOVERY = ShardGroupRpc.of(
+                    "recovery",
+                    Idempotence.IDEMPOTENT,
+                    fields(RecoveryRequest.class, INT32, INT64),
+                    fields(RecoveryResponse.class, INT64, OWNERSHIP_EPOCHS))
+            .sinceLevel(FeatureLevel.INCARNATIONS);
 
     /** Tells a leader to poll the group with this number. */
     static final ShardGroupRpc<Integer, NoBody> GROUP_CHANGED =

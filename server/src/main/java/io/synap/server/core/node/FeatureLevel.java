@@ -5,6 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.OperationType;
+import io.synap.replication.raft.FeatureLevelFile;
 import java.nio.charset.StandardCharsets;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
@@ -20,6 +21,9 @@ import org.slf4j.LoggerFactory;
 public final class FeatureLevel {
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
     public static final int MAX = Integer.getInteger("synap.feature_level", 9);
+
+    /** The level from which a recovered shard starts an incarnation, and shard groups tell each other of it. */
+    public static final int INCARNATIONS = OperationType.INCARNATION_LEVEL;
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
     public static final int SHARED_STATE = 4;
@@ -84,7 +88,7 @@ public final class FeatureLevel {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
     /** The system record that stores the level. */
-    public static final String RECORD_NAME = "feature-level";
+    public static final String RECORD_NAME = FeatureLevelFile.RECORD_NAME;
 
     private final SystemRecordService records;
 

@@ -248,14 +248,15 @@ public final class ShardGroupTopology {
      * it.
      */
     public int owner(int shard) {
-        ShardPlacement localPlacement = engine.shard(shard).placement();
-        if (localPlacement.isOwned()) {
-            return ownGroup;
-        }
+        ShardPlacement placement = latestPlacement(shard);
+        return placement.isOwned() ? ownGroup : placement.group();
+    }
+
+    /** Returns the local placement of a shard that this group owns, and otherwise the one with the highest epoch. */
+    public ShardPlacement latestPlacement(int shard) {
+        ShardPlacement local = engine.shard(shard).placement();
         ShardPlacement reported = reportedPlacements.get(shard);
-        return reported != null && reported.epoch() >= localPlacement.epoch()
-                ? reported.group()
-                : localPlacement.group();
+        return !local.isOwned() && reported != null && reported.epoch() >= local.epoch() ? reported : local;
     }
 
     /** Returns the {@link #owner} of a shard, or 0 while this group owns the shard but does not serve it. */

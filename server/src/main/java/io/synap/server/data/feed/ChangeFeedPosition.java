@@ -13,8 +13,8 @@ import java.nio.ByteBuffer;
 public record ChangeFeedPosition(ReplicationHistoryId history, ShardSequenceVector sequences) {
     private static final byte VERSION = 1;
 
-    /** The version byte, the history ID, and at most 7 varint bytes for each shard's 48-bit sequence. */
-    private static final int BYTES_MAX = 1 + 16 + HashSlots.SHARDS * 7;
+    /** The version byte, the history ID, and a varint for each shard's sequence. */
+    private static final int BYTES_MAX = 1 + 16 + HashSlots.SHARDS * FeedCursorCodec.SEQUENCE_BYTES_MAX;
 
     /** Maximum length of a cursor in characters. */
     public static final int CURSOR_CHARS_MAX = (BYTES_MAX * 4 + 2) / 3;
@@ -40,7 +40,7 @@ public record ChangeFeedPosition(ReplicationHistoryId history, ShardSequenceVect
         ReplicationHistoryId history = new ReplicationHistoryId(bytes.getLong(), bytes.getLong());
         long[] sequences = new long[HashSlots.SHARDS];
         for (int shard = 0; shard < sequences.length; shard++) {
-            sequences[shard] = FeedCursorCodec.getVarint(bytes, 7);
+            sequences[shard] = FeedCursorCodec.getVarint(bytes, FeedCursorCodec.SEQUENCE_BYTES_MAX);
         }
         FeedCursorCodec.require(!bytes.hasRemaining());
         return new ChangeFeedPosition(history, ShardSequenceVector.of(sequences));

@@ -49,7 +49,7 @@ final class ClusterFeedPosition {
     private static final byte VERSION = 4;
 
     private static final String CURSOR_PREFIX = "B";
-    private static final int SHARD_BYTES_MAX = 5 + 9 + 7;
+    private static final int SHARD_BYTES_MAX = 5 + 9 + FeedCursorCodec.SEQUENCE_BYTES_MAX;
     private static final int HISTORY_BYTES_MAX = 5 + 16;
     private static final int CURSOR_CHARS_MAX = 4096;
 
@@ -293,7 +293,7 @@ final class ClusterFeedPosition {
             int shard = Long.numberOfTrailingZeros(remaining);
             position.groups[shard] = (int) FeedCursorCodec.getVarint(bytes, 4);
             position.epochs[shard] = FeedCursorCodec.getVarint(bytes, 9) + LOST;
-            position.sequences[shard] = FeedCursorCodec.getVarint(bytes, 7);
+            position.sequences[shard] = FeedCursorCodec.getVarint(bytes, FeedCursorCodec.SEQUENCE_BYTES_MAX);
             FeedCursorCodec.require(
                     (position.groups[shard] == UNKNOWN_GROUP) == (position.epochs[shard] <= OWNER_LATEST));
         }

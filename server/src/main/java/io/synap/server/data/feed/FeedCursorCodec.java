@@ -7,6 +7,9 @@ import java.util.Base64;
 
 /** The encodings that the feed's cursors share. A malformed cursor fails with INVALID_CURSOR. Stateless. */
 final class FeedCursorCodec {
+    /** The length of the varint of a sequence, which has up to 53 bits. */
+    static final int SEQUENCE_BYTES_MAX = 8;
+
     private FeedCursorCodec() {}
 
     /** Returns the bytes before the buffer's position in URL-safe base64. */

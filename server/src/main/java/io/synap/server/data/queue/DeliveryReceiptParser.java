@@ -10,8 +10,8 @@ import io.synap.protocol.memory.RawMemory;
  * delivery. Confined to its owner, which reuses it.
  */
 public final class DeliveryReceiptParser {
-    /** Enough digits for a message ID, which has 48 bits. */
-    private static final int ID_DIGITS_MAX = 15;
+    /** Enough digits for a message ID, which has 53 bits. */
+    private static final int ID_DIGITS_MAX = 16;
 
     private static final int DELIVERY_DIGITS_MAX = 10;
 

@@ -21,34 +21,38 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A cluster that is bootstrapped from a backup lacks later writes, whose numbers clients may hold. */
 final class BootstrapFromBackupTest {
     @TempDir
     Path folder;
 
-    @Test
-    void clusterRestoredFromBackupDoesNotReuseStreamOffsets() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"restored", "backup"})
+    void clusterThatStartsFromABackupExceedsTheOffsetsOfAnEarlierRestore(String founder) throws IOException {
         var _ = publish("single");
         BackupCreator.create(folder.resolve("single"), new DiskFileStore(), folder.resolve("backup"));
-        long lost = publish("single");
-        BackupRestorer.restore(
-                folder.resolve("backup"),
-                folder.resolve("founder"),
-                new DiskFileStore(),
-                Clock.systemUTC(),
-                new Random(1));
+        restore("earlier");
+        long lost = publish("earlier");
+        restore("restored");
         int port = TestPorts.free();
 
         long next = publish(
-                "founder",
-                "cluster.enabled=true",
-                "cluster.keep_data=true",
-                "cluster.nodes=[n1@127.0.0.1:" + port + "]");
+                founder, "cluster.enabled=true", "cluster.keep_data=true", "cluster.nodes=[n1@127.0.0.1:" + port + "]");
 
         assertThat(next).isGreaterThan(lost);
+    }
+
+    private void restore(String data) throws IOException {
+        BackupRestorer.restore(
+                folder.resolve("backup"),
+                folder.resolve(data),
+                new DiskFileStore(),
+                Clock.systemUTC(),
+                new Random(data.hashCode()));
     }
 
     private long publish(String data, String... more) throws IOException {

@@ -264,7 +264,8 @@ class ReplicationServerTest {
         assertThat(two.redis("HELLO")).asString().contains("role, replica");
         assertThat(two.redis("REPLICAOF", "127.0.0.1", port)).isEqualTo("OK Already connected to specified master");
         assertThat(two.redis("SLAVEOF", "no", "one")).isEqualTo("OK");
-        assertThat(two.redis("ROLE")).isEqualTo(List.of("master", 1L, List.of()));
+        // The promotion has started an incarnation, which moves the offset.
+        assertThat(two.redis("ROLE")).isEqualTo(List.of("master", two.storage().operations(), List.of()));
         assertThat((String) two.redis("INFO", "replication")).contains("role:master", "second_repl_offset:2\r\n");
     }
 

@@ -64,7 +64,7 @@ final class MigrationTargetTest {
                 new SplittableRandom(1));
         ShardMigrationCommitter committer = new ShardMigrationCommitter(node);
         committer.setPlacement(SHARD, ShardPlacement.INITIAL, new ShardPlacement(State.AWAY, 2, 0));
-        target = new MigrationTarget(node, committer);
+        target = new MigrationTarget(node, committer, new IncarnationCoordinator(node, committer));
     }
 
     private WriteAheadLog withCapacity(WriteAheadLog log) {
@@ -120,8 +120,8 @@ final class MigrationTargetTest {
         new ShardMigrationCommitter(node)
                 .setPlacement(SHARD, engine.shard(SHARD).placement(), leaving);
 
-        assertThatThrownBy(() ->
-                        begin(false, MigrationTarget.takeOverPlacement(node).epoch()))
+        assertThatThrownBy(() -> begin(
+                        false, MigrationTarget.takeOverPlacement(node, SHARD).epoch()))
                 .hasMessageContaining("take-over");
         assertThat(engine.shard(SHARD).placement()).isEqualTo(leaving);
 

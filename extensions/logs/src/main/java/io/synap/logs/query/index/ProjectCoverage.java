@@ -26,7 +26,7 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
      * @param epoch distinguishes this room from an earlier one with the same name; the creation time cannot,
      *     because it moves with the wall clock
      * @param first the offset of the oldest event
-     * @param holes the number of events removed between the first and the last
+     * @param holes the number of events removed between the first and the last, plus the gaps of recoveries
      */
     record RoomState(long epoch, long first, long holes) {
         static RoomState of(RoomInfo room) {

@@ -25,7 +25,7 @@ final class SearchResultPage {
     /** The page size limit in characters, which ends a page of long records early. */
     private static final long CHARS_MAX = 2 << 20;
 
-    private static final Pattern CURSOR = Pattern.compile("(asc|desc)_(-?\\d{1,19})_(\\d{1,18})");
+    private static final Pattern CURSOR = Pattern.compile("(asc|desc)_(-?\\d{1,19})_(\\d{1,19})");
 
     private final ExtensionRequest request;
     private final boolean newestFirst;

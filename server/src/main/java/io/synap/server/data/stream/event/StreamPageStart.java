@@ -59,10 +59,16 @@ public interface StreamPageStart {
         }
     };
 
-    /** Starts at an offset. An offset beyond the room's end fails with OFFSET_OUT_OF_RANGE. */
+    /**
+     * Starts at an offset. An offset beyond the room's end fails with OFFSET_OUT_OF_RANGE, unless a recovery may have lost
+     * the events before it.
+     */
     record Offset(long offset) implements StreamPageStart {
         @Override
         public long forwards(StreamRoom room) {
+            if (room.isSkippedByRecovery(offset)) {
+                return room.nextOffset();
+            }
             if (offset < 0 || offset > room.nextOffset()) {
                 throw new SynapException(
                         ErrorCode.OFFSET_OUT_OF_RANGE,

@@ -1,0 +1,163 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.engine.Shard;
+import io.synap.engine.record.SystemRecordState;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.oplog.Incarnations;
+import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.replication.clock.ClusterTime;
+import io.synap.server.cluster.sharding.TopologyRpcs.RecoveryRequest;
+import io.synap.server.cluster.sharding.TopologyRpcs.RecoveryResponse;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the numbers of a recovered shard above those that the surviving shard groups know. Thread-safe; its methods
+ * block, and those that change something run on the leader.
+ *
+ * <p>Each group stores the highest {@linkplain Incarnations incarnation} of the cluster in a system record, and the
+ * leaders exchange it. Together with the other groups' wall clocks, it protects a recovery on a machine whose clock is
+ * behind. In the same exchange, a restored group learns the ownership epochs that its shards have reached since the backup.
+ */
+final class IncarnationCoordinator {
+    /**
+     * What an incarnation must exceed.
+     *
+     * @param wallMillis the wall clock of the group whose clock is furthest ahead
+     */
+    record Knowledge(long incarnation, long wallMillis) {}
+
+    private static final String RECORD = "incarnation";
+    private static final Logger LOG = LoggerFactory.getLogger(IncarnationCoordinator.class);
+
+    private final DataNode node;
+    private final ShardMigrationCommitter committer;
+
+    /** How far the wall clock of each other group's leader was ahead of this machine's at the last poll. */
+    private final Map<Integer, Long> clockLeadMillis = new ConcurrentHashMap<>();
+
+    IncarnationCoordinator(DataNode node, ShardMigrationCommitter committer) {
+        this.node = node;
+        this.committer = committer;
+    }
+
+    void onPoll(int group, ClusterTime time) {
+        clockLeadMillis.put(group, wallMillis(time) - wallMillis(node.time().clusterTime()));
+    }
+
+    private static long wallMillis(ClusterTime time) {
+        return time.stateMillis() + time.wallAheadMillis();
+    }
+
+    /** The highest incarnation that this group knows; 0 if no shard of the cluster is known to have been recovered. */
+    long highestKnown() {
+        return IntStream.range(0, HashSlots.SHARDS)
+                .mapToLong(shard -> node.engine().shard(shard).incarnation())
+                .reduce(stored(), Math::max);
+    }
+
+    /** Must be called before shards are locked. */
+    Knowledge knowledge() {
+        long leadMillis = clockLeadMillis.values().stream().reduce(0L, Math::max);
+        return new Knowledge(highestKnown(), wallMillis(node.time().clusterTime()) + leadMillis);
+    }
+
+    private long stored() {
+        SystemRecordState record = node.records().get(RECORD);
+        return record == null ? 0 : Long.parseLong(new String(record.value().toArray(), StandardCharsets.UTF_8));
+    }
+
+    /** Stores a higher incarnation. A group that cannot commit it, as with a full disk, must not delay a recovery. */
+    private synchronized void remember(long incarnation) throws InterruptedException {
+        try {
+            if (incarnation > stored() && node.featureLevel().allows(FeatureLevel.INCARNATIONS)) {
+                committer.storeRecord(RECORD, Long.toString(incarnation));
+            }
+        } catch (IOException e) {
+            LOG.warn("this group has not stored the incarnation {} of a recovery: {}", incarnation, e.getMessage());
+        }
+    }
+
+    /** Tells another group of an incarnation, and adopts what that group knows. */
+    void exchange(ShardLeaderClient peer, long incarnation) throws IOException, InterruptedException {
+        RecoveryResponse response = peer.call(
+                TopologyRpcs.RECOVERY, new RecoveryRequest(node.groups().ownGroup(), incarnation));
+        if (response.incarnation() > incarnation) {
+            remember(response.incarnation());
+        }
+        for (Map.Entry<Integer, Long> entry : response.ownershipEpochs().entrySet()) {
+            ShardPlacement placement = node.engine().shard(entry.getKey()).placement();
+            // The lost state had exactly this epoch, so a group that has received the shard since then still wins.
+            if (isServed(placement) && placement.epoch() < entry.getValue()) {
+                committer.setPlacement(
+                        entry.getKey(), placement, new ShardPlacement(State.SERVED, 0, entry.getValue()));
+            }
+        }
+    }
+
+    RecoveryResponse handleExchange(RecoveryRequest request) throws InterruptedException {
+        remember(request.incarnation());
+        NavigableMap<Integer, Long> epochs = new TreeMap<>();
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            ShardPlacement known = node.groups().latestPlacement(shard);
+            if (!known.isOwned() && known.group() == request.group()) {
+                epochs.put(shard, known.epoch());
+            }
+        }
+        return new RecoveryResponse(highestKnown(), epochs);
+    }
+
+    /** Repeats the incarnation with which a restored group has started, after it has heard from the other groups. */
+    void renewAfterRestore() throws IOException, InterruptedException {
+        Knowledge known = knowledge();
+        committer.commit(
+                -1L,
+                operations -> start(operations, known, index -> {
+                    Shard shard = node.engine().shard(index);
+                    return shard.incarnation() != 0 && isServed(shard.placement());
+                }));
+    }
+
+    /**
+     * Starts an incarnation in shards that a lost group may have served. They must be locked.
+     *
+     * @param shards bit i is shard i
+     */
+    void startAfterTakeOver(ShardMigrationCommitter.Operations operations, long shards, Knowledge known) {
+        if (node.featureLevel().inUse() >= FeatureLevel.INCARNATIONS) {
+            start(operations, known, shard -> (shards & 1L << shard) != 0);
+        } else if (shards != 0) {
+            LOG.warn(
+                    "this group is below feature level {}, so the versions, ids and offsets of the shards that it"
+                            + " takes over can repeat",
+                    FeatureLevel.INCARNATIONS);
+        }
+    }
+
+    private void start(ShardMigrationCommitter.Operations operations, Knowledge known, IntPredicate isRecovered) {
+        int[] shards = IntStream.range(0, HashSlots.SHARDS).filter(isRecovered).toArray();
+        long highest = IntStream.of(shards)
+                .mapToLong(shard -> node.engine().shard(shard).sequence())
+                .reduce(known.incarnation(), Math::max);
+        long incarnation = Incarnations.next(highest, known.wallMillis());
+        for (int shard : shards) {
+            operations.execute(shard, new ShardControlOperation.StartIncarnation(incarnation));
+        }
+    }
+
+    private static boolean isServed(ShardPlacement placement) {
+        return placement.state() == State.SERVED && !placement.isSuperseded();
+    }
+}
