@@ -8,10 +8,9 @@ import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.RespClient;
+import io.synap.testoutput.PublicJavaTypes;
 import java.io.File;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.URISyntaxException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -23,7 +22,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
@@ -112,40 +110,21 @@ final class PublicApiSurface {
     /** What programs compile against: the client, and a server in their own process. */
     private void addTypes() throws IOException, URISyntaxException {
         Path client = placeOf(SynapClient.class);
-        List<String> arguments =
-                new ArrayList<>(List.of("-public", "-cp", client + File.pathSeparator + placeOf(SynapServer.class)));
+        List<String> classes = new ArrayList<>();
         if (Files.isDirectory(client)) {
-            arguments.addAll(classesIn(client));
+            classes.addAll(classesIn(client));
         } else {
             try (FileSystem jar = FileSystems.newFileSystem(client)) {
-                arguments.addAll(classesIn(jar.getPath("/")));
+                classes.addAll(classesIn(jar.getPath("/")));
             }
         }
-        arguments.add(SynapServer.class.getName());
-        arguments.add(SynapConfig.class.getName());
-        StringWriter shown = new StringWriter();
-        PrintWriter out = new PrintWriter(shown);
-        ToolProvider.findFirst("javap").orElseThrow().run(out, out, arguments.toArray(String[]::new));
-        String owner = "";
-        for (String line : shown.toString().lines().map(String::strip).toList()) {
-            if (line.endsWith("{")) {
-                owner = line.startsWith("public")
-                        ? line.replaceFirst(".*?(?:class|interface|enum|record) ([\\w.$]+).*", "$1")
-                        : "";
-                addMember(owner, "");
-            } else if (line.endsWith(";")) {
-                addMember(
-                        owner,
-                        " :: " + line.replaceAll("\\b(public|final|abstract|default|synchronized|native) |;", ""));
-            }
-        }
-    }
-
-    private void addMember(String owner, String member) {
-        // Configuration is loaded, never constructed, and gains sections.
-        if (!owner.isEmpty() && !member.contains("SynapConfig(")) {
-            facts.add("java " + owner + member);
-        }
+        classes.add(SynapServer.class.getName());
+        classes.add(SynapConfig.class.getName());
+        String classPath = client + File.pathSeparator + placeOf(SynapServer.class);
+        facts.addAll(PublicJavaTypes.of(classPath, classes).stream()
+                // Configuration is loaded, never constructed, and gains sections.
+                .filter(fact -> !fact.contains("SynapConfig("))
+                .toList());
     }
 
     private static Path placeOf(Class<?> type) throws URISyntaxException {

@@ -42,7 +42,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <ul>
  * <li>{@code data-*.zip}, a data directory after a clean shutdown and one after a kill, with {@code data-*.jsonl}, a
  * path and its expected response on each line;
- * <li>{@code surface.txt}, the API names, and {@code config.yml}, the settings.
+ * <li>{@code surface.txt}, the API names, and {@code config.yml}, the settings;
+ * <li>{@code values.schema.json}, the values of the Helm chart, if the version had one.
  * </ul>
  */
 class ReleaseCompatibilityTest {
@@ -107,6 +108,10 @@ class ReleaseCompatibilityTest {
                 server.close();
             }
         }
+        Path chartSchema = version.resolve(HelmChartValues.SCHEMA.getFileName());
+        if (Files.exists(chartSchema)) {
+            broken.addAll(HelmChartValues.brokenSince(chartSchema));
+        }
         assertThat(broken).isEmpty();
     }
 
@@ -137,6 +142,7 @@ class ReleaseCompatibilityTest {
 
     private void record(Path version) throws Exception {
         Files.copy(Path.of("../config.yml"), version.resolve("config.yml"));
+        Files.copy(HelmChartValues.SCHEMA, version.resolve(HelmChartValues.SCHEMA.getFileName()));
         Path data = folder.resolve("filled");
         List<String> requests = Files.readAllLines(REQUESTS);
         TestServer server = TestServer.start(config(version, data, "persistence.fsync=always"));

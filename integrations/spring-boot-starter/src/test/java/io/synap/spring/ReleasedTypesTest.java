@@ -1,0 +1,14 @@
+package io.synap.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.testoutput.PublicJavaTypes;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+final class ReleasedTypesTest {
+    @Test
+    void publicTypesOfEveryReleaseStillExist() throws IOException {
+        assertThat(PublicJavaTypes.removedSinceReleases("io.synap.spring")).isEmpty();
+    }
+}
