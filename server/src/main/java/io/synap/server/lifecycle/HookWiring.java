@@ -58,6 +58,7 @@ final class HookWiring {
                     callPermits,
                     metrics,
                     loop.node().wallClock(),
+                    loop.node().time()::steadyMillis,
                     loop.vertx().getOrCreateContext());
             loop.commands().setAuthorizer(new HookNamespaceAuthorizer(loop.commands(), hookClient));
             return new SubscriptionTransport() {

@@ -34,7 +34,9 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +70,7 @@ public final class HookClient {
     private final Semaphore permits;
     private final HookMetrics metrics;
     private final Clock clock;
+    private final LongSupplier steadyMillis;
     private final Context context;
     private final ArrayDeque<byte[]> queuedDisconnects = new ArrayDeque<>();
     private int queuedDisconnectBytes;
@@ -85,12 +88,22 @@ public final class HookClient {
     /** Created by {@link #whenDisconnectHooksFinish}, and completed when the last session ends or the wait times out; null before. */
     private @Nullable Promise<Void> stopped;
 
-    /** @param permits limits the in-flight calls that clients wait for, across all event loops */
-    public HookClient(HookSettings settings, Semaphore permits, HookMetrics metrics, Clock clock, Context context) {
+    /**
+     * @param permits limits the in-flight calls that clients wait for, across all event loops
+     * @param steadyMillis a monotonic clock
+     */
+    public HookClient(
+            HookSettings settings,
+            Semaphore permits,
+            HookMetrics metrics,
+            Clock clock,
+            LongSupplier steadyMillis,
+            Context context) {
         this.settings = settings;
         this.permits = permits;
         this.metrics = metrics;
         this.clock = clock;
+        this.steadyMillis = steadyMillis;
         this.context = context;
     }
 
@@ -100,6 +113,12 @@ public final class HookClient {
 
     Clock clock() {
         return clock;
+    }
+
+    /** Returns whether a time has been reached. A later backward step of the clock does not postpone that. */
+    BooleanSupplier deadlineAt(long epochMillis) {
+        long steadyDeadline = steadyMillis.getAsLong() + epochMillis - clock.millis();
+        return () -> clock.millis() >= epochMillis || steadyMillis.getAsLong() >= steadyDeadline;
     }
 
     /**

@@ -4,8 +4,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.TokenClaims;
-import java.time.Clock;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,7 @@ final class HookIdentity implements ClientIdentity {
     private final ClientIdentity admitted;
     private final ConnectResponse connectResponse;
     private final HookSettings settings;
-    private final Clock clock;
+    private final BooleanSupplier isExpired;
 
     /**
      * The configured permissions of a user that the backend assigns; null if the client's own permissions are the upper
@@ -39,12 +39,12 @@ final class HookIdentity implements ClientIdentity {
             ClientIdentity admitted,
             ConnectResponse connectResponse,
             HookSettings settings,
-            Clock clock) {
+            BooleanSupplier isExpired) {
         this.authenticated = authenticated;
         this.admitted = admitted;
         this.connectResponse = connectResponse;
         this.settings = settings;
-        this.clock = clock;
+        this.isExpired = isExpired;
         String assignedUser = connectResponse.user();
         assignedUserPermissions = assignedUser == null
                 ? null
@@ -59,8 +59,8 @@ final class HookIdentity implements ClientIdentity {
 
     @Override
     public boolean isValid() {
-        boolean expired = connectResponse.expiresMillis() != 0 && clock.millis() >= connectResponse.expiresMillis();
-        return !expired && (assignedUserPermissions == null ? authenticated.isValid() : !isTokenRevoked());
+        return !isExpired.getAsBoolean()
+                && (assignedUserPermissions == null ? authenticated.isValid() : !isTokenRevoked());
     }
 
     @Override

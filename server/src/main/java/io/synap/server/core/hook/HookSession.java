@@ -14,6 +14,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -184,9 +185,10 @@ public final class HookSession {
         connectResponse = accepted;
         HookSettings settings = hookClient.settings();
         ClientIdentity admitted = authState.identity();
-        authState.restrictIdentity(identity -> identity.hasAccount()
-                ? identity
-                : new HookIdentity(identity, admitted, accepted, settings, hookClient.clock()));
+        BooleanSupplier isExpired =
+                accepted.expiresMillis() == 0 ? () -> false : hookClient.deadlineAt(accepted.expiresMillis());
+        authState.restrictIdentity(identity ->
+                identity.hasAccount() ? identity : new HookIdentity(identity, admitted, accepted, settings, isExpired));
     }
 
     /**

@@ -243,12 +243,21 @@ class ConnectHookTest {
 
     @Test
     void commandsAreRejectedAfterTheExpiryTimeSetByTheConnectWebhook() throws Exception {
-        BACKEND.on("connect", user, 200, "{'user':'" + user + "','expires_in_seconds':5}");
+        BACKEND.on("connect", user, 200, "{'user':'" + user + "','expires_in_seconds':60}");
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
-            CLOCK.advance(Duration.ofSeconds(5));
+            CLOCK.advance(Duration.ofSeconds(60));
 
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isIn("UNAUTHENTICATED", "{\"closed\":4401}");
+        }
+    }
+
+    @Test
+    void clockThatFallsBehindDoesNotExtendTheExpiryTimeSetByTheConnectWebhook() throws Exception {
+        BACKEND.on("connect", user, 200, "{'user':'" + user + "','expires_in_seconds':1}");
+        // The server's wall clock stands still.
+        try (JsonWebSocketClient socket = socket(user)) {
+            assertThat(socket.next().path("closed").asInt()).isEqualTo(4401);
         }
     }
 
