@@ -313,6 +313,24 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} knows no leader of its cluster'
           runbook_url: docs/operations/alerts.md#synapnoleader
+      - alert: SynapClockWrong
+        expr: |
+          abs(synap_clock_timestamp_seconds - timestamp(synap_clock_timestamp_seconds)) > 30
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}'
+          runbook_url: docs/operations/alerts.md#synapclockwrong
+      - alert: SynapClusterClockDiffers
+        expr: |
+          abs(synap_cluster_clock_ahead_seconds) > 5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the cluster clock differs from the system clock of {{ $labels.instance }} by {{ $value | humanizeDuration }}'
+          runbook_url: docs/operations/alerts.md#synapclusterclockdiffers
       - alert: SynapShardStuck
         expr: |
           synap_cluster_shards{state="leaving"} > 0

@@ -707,6 +707,56 @@ tests:
             exp_annotations:
               summary: 'ill knows no leader of its cluster'
               runbook_url: docs/operations/alerts.md#synapnoleader
+  - name: SynapClockWrong
+    interval: 1m
+    input_series:
+      - series: 'synap_clock_timestamp_seconds{instance="ill"}'
+        values: '7200+60x60'
+      - series: 'synap_clock_timestamp_seconds{instance="also-ill"}'
+        values: '-7200+60x60'
+      - series: 'synap_clock_timestamp_seconds{instance="well"}'
+        values: '9+60x60'
+    alert_rule_test:
+      - alertname: SynapClockWrong
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: warning
+            exp_annotations:
+              summary: 'the clock of ill differs from that of Prometheus by 2h 0m 0s'
+              runbook_url: docs/operations/alerts.md#synapclockwrong
+          - exp_labels:
+              instance: also-ill
+              severity: warning
+            exp_annotations:
+              summary: 'the clock of also-ill differs from that of Prometheus by 2h 0m 0s'
+              runbook_url: docs/operations/alerts.md#synapclockwrong
+  - name: SynapClusterClockDiffers
+    interval: 1m
+    input_series:
+      - series: 'synap_cluster_clock_ahead_seconds{instance="ill"}'
+        values: '-7200x60'
+      - series: 'synap_cluster_clock_ahead_seconds{instance="also-ill"}'
+        values: '7200x60'
+      - series: 'synap_cluster_clock_ahead_seconds{instance="well"}'
+        values: '12 6 0.4x60'
+    alert_rule_test:
+      - alertname: SynapClusterClockDiffers
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: warning
+            exp_annotations:
+              summary: 'the cluster clock differs from the system clock of ill by 2h 0m 0s'
+              runbook_url: docs/operations/alerts.md#synapclusterclockdiffers
+          - exp_labels:
+              instance: also-ill
+              severity: warning
+            exp_annotations:
+              summary: 'the cluster clock differs from the system clock of also-ill by 2h 0m 0s'
+              runbook_url: docs/operations/alerts.md#synapclusterclockdiffers
   - name: SynapShardStuck
     interval: 1m
     input_series:

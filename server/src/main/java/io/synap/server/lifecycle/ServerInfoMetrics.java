@@ -5,7 +5,7 @@ import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
 
-/** Metrics for the server's version, its active users and its log output. Thread-safe. */
+/** Metrics for the server's version, its clock, its active users and its log output. Thread-safe. */
 record ServerInfoMetrics(DataNode node) implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
@@ -13,6 +13,11 @@ record ServerInfoMetrics(DataNode node) implements MetricSource {
                 "build_info",
                 "1, with the server's version.",
                 points -> points.add(1, "version", ServerVersion.current()));
+        families.gauge(
+                "clock_timestamp_seconds",
+                "The Unix time by which this server converts the times of clients; on a member, the cluster clock.",
+                points -> points.add(
+                        (node.time().currentClientOffsetMillis() + node.time().now()) / 1000.0));
         families.gauge(
                 "users_active",
                 "Different users with an open connection.",
