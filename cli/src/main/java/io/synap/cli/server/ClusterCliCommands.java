@@ -8,6 +8,7 @@ import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ExitCodes;
 import io.synap.client.wire.Value;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The {@code cluster} commands, which manage a Raft cluster. Stateless. */
@@ -18,6 +19,8 @@ public final class ClusterCliCommands {
             CliParameter.text("NODE", "node", "The member's name, such as n1.");
     private static final CliParameter<String> TO =
             CliParameter.text("--to NAME", "to", "The voter that becomes leader. Default: an up-to-date one.");
+    private static final CliParameter<Boolean> DRY_RUN =
+            CliParameter.flag("--dry-run", "dry_run", "Show the step, and change nothing.");
 
     private ClusterCliCommands() {}
 
@@ -40,8 +43,26 @@ public final class ClusterCliCommands {
                         "Remove a member, whose server then stops. Its data stays in its folder; the others continue.",
                         NODE)
                 .calls("cluster.remove", done(result -> "the server was removed from the cluster"));
+        cluster.command(
+                        "correct-clock",
+                        "Step the cluster clock to the members' system clocks. TTLs, leases and delays keep their"
+                                + " remaining time.",
+                        CliParameter.number("--group GROUP", "group", "The number of a shard group. Default: all."),
+                        DRY_RUN)
+                .calls("cluster.correct_clock", ClusterCliCommands::printClockSteps);
         ShardingCliCommands.addTo(cluster);
         return cluster;
+    }
+
+    private static int printClockSteps(CliInvocation run, Value result) {
+        String verb = run.has(DRY_RUN) ? "would be set " : "was set ";
+        List<String> lines = new ArrayList<>();
+        for (Value group : result.get("groups").elements()) {
+            long millis = group.get("step_ms").integer();
+            String step = verb + (millis > 0 ? "forward" : "back") + " by " + Math.abs(millis) + " ms";
+            lines.add("the clock of group " + group.get("group").integer() + " " + (millis == 0 ? "is right" : step));
+        }
+        return done(String.join("; ", lines)).print(run, result);
     }
 
     private static int printDrain(CliInvocation run, Value result) {

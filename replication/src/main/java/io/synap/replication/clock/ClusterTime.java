@@ -7,10 +7,27 @@ package io.synap.replication.clock;
  * @param wallAheadMillis how far the member's wall clock is ahead of that time
  * @param shownAheadMillis how far the clock that clients see is ahead of that time
  * @param estimated whether the member had to estimate its downtime from its wall clock alone
+ * @param correctionId identifies the last clock correction that {@code shownAheadMillis} includes; 0 if there was none
  */
-public record ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis, boolean estimated) {
+public record ClusterTime(
+        long stateMillis, long wallAheadMillis, long shownAheadMillis, boolean estimated, long correctionId) {
+    /** Creates a time that includes no correction. */
+    public ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis, boolean estimated) {
+        this(stateMillis, wallAheadMillis, shownAheadMillis, estimated, 0);
+    }
+
     /** Creates a time that was received from a leader, and so is not estimated. */
     public ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis) {
         this(stateMillis, wallAheadMillis, shownAheadMillis, /* estimated= */ false);
+    }
+
+    /** The time on the member's wall clock. */
+    public long wallMillis() {
+        return stateMillis + wallAheadMillis;
+    }
+
+    /** How far the member's wall clock is ahead of the clock that clients see. */
+    public long skewMillis() {
+        return wallAheadMillis - shownAheadMillis;
     }
 }

@@ -16,8 +16,10 @@ import org.slf4j.LoggerFactory;
  * @param bootedMillis the state machine time at which the operating system booted
  * @param wallAheadMillis how far the wall clock was ahead of the state machine time; negative if it was behind
  * @param shownAheadMillis how far the clock that clients see was ahead; in a cluster it can differ from the wall clock
+ * @param correctionId see {@link ClusterTime#correctionId}
  */
-public record PersistedClock(String boot, long bootedMillis, long wallAheadMillis, long shownAheadMillis) {
+public record PersistedClock(
+        String boot, long bootedMillis, long wallAheadMillis, long shownAheadMillis, long correctionId) {
     /** The name of the file. */
     public static final String NAME = "CLOCK";
 
@@ -32,14 +34,20 @@ public record PersistedClock(String boot, long bootedMillis, long wallAheadMilli
         this(boot, bootedMillis, wallAheadMillis, wallAheadMillis);
     }
 
+    /** A time that includes no correction. */
+    public PersistedClock(String boot, long bootedMillis, long wallAheadMillis, long shownAheadMillis) {
+        this(boot, bootedMillis, wallAheadMillis, shownAheadMillis, 0);
+    }
+
     /** Replaces the file in the directory durably. */
     public void write(FileStore files, Path directory) throws IOException {
+        String correction = correctionId == 0 ? "" : "correction " + correctionId + "\n";
         ChecksummedTextFile.write(
                 files,
                 directory,
                 NAME,
-                "%s\nboot %d %s\nwall-ahead %d\nshown-ahead %d\n"
-                        .formatted(HEADER, bootedMillis, boot, wallAheadMillis, shownAheadMillis));
+                "%s\nboot %d %s\nwall-ahead %d\nshown-ahead %d\n%s"
+                        .formatted(HEADER, bootedMillis, boot, wallAheadMillis, shownAheadMillis, correction));
     }
 
     /** Returns the largest difference between corresponding fields of this clock and another. */
@@ -70,8 +78,9 @@ public record PersistedClock(String boot, long bootedMillis, long wallAheadMilli
         }
         String[] booted = lines[1].split(" ", -1);
         long ahead = value(lines[2]);
-        return new PersistedClock(
-                booted[2], Long.parseLong(booted[1]), ahead, lines[3].isEmpty() ? ahead : value(lines[3]));
+        long shownAhead = lines[3].isEmpty() ? ahead : value(lines[3]);
+        long correctionId = lines.length > 4 && !lines[4].isEmpty() ? value(lines[4]) : 0;
+        return new PersistedClock(booted[2], Long.parseLong(booted[1]), ahead, shownAhead, correctionId);
     }
 
     private static long value(String line) {

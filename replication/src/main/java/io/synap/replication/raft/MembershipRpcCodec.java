@@ -103,7 +103,8 @@ final class MembershipRpcCodec {
                         .setStateMillis(time.stateMillis())
                         .setWallAheadMillis(time.wallAheadMillis())
                         .setShownAheadMillis(time.shownAheadMillis())
-                        .setEstimated(time.estimated()))
+                        .setEstimated(time.estimated())
+                        .setCorrectionId(time.correctionId()))
                 .addAllSequences(toProto(status.sequences()))
                 .setCapabilities(toProto(status.capabilities()));
         status.connections().ifPresent(proto::setConnections);
@@ -162,7 +163,8 @@ final class MembershipRpcCodec {
                         time.getStateMillis(),
                         time.getWallAheadMillis(),
                         time.getShownAheadMillis(),
-                        time.getEstimated()),
+                        time.getEstimated(),
+                        time.getCorrectionId()),
                 status.hasAppliedIndex() ? fromProto(status.getAppliedIndex()) : null,
                 fromProto(status.getSequencesList()),
                 fromProto(status.getCapabilities()),

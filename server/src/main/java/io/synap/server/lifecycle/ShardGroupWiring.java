@@ -5,6 +5,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.grid.ClusterGrid;
+import io.synap.server.cluster.membership.ClockCorrectionStore;
 import io.synap.server.cluster.membership.ReplicatedSettingsStore;
 import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
@@ -63,6 +64,7 @@ record ShardGroupWiring(
             accounts.onAuthRequired(() -> node.clients().disconnect(client -> true));
         }
         PubSubShardGroupBridge.connect(pubSub, rpcClient);
+        ClockCorrectionStore.registerRpcHandler(rpcClient);
         commands.registerRpcHandlers(rpcClient);
         extensions.registerRpcHandlers(rpcClient);
         audit.connect(rpcClient);

@@ -5,6 +5,7 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.cluster.grid.ClusterGrid;
+import io.synap.server.cluster.membership.ClockCorrectionStore;
 import io.synap.server.cluster.membership.ReplicatedSettingsStore;
 import io.synap.server.cluster.replica.ReplicationMetrics;
 import io.synap.server.cluster.replica.ReplicationService;
@@ -270,6 +271,7 @@ public final class SynapServer {
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
         AdminOperations operations = new AdminOperations(
                 storage, expirySweeper, rooms.completions(), stopRequested::countDown, liveSettings);
+        ClockCorrectionStore.watch(storage.node());
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
         ReplicationService replicationService = createReplicationService(authenticator);

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -289,6 +290,16 @@ public final class ClusterAdmin {
     /** Cancels the running rebalance. Its current migration still finishes. */
     public CompletionStage<Rebalance> cancelRebalance() {
         return runAsync(rebalanceClient::cancel);
+    }
+
+    /**
+     * Steps the cluster clock to the members' wall clocks. Completes with the step of each shard group in milliseconds,
+     * by group number.
+     *
+     * @param group empty for all groups
+     */
+    public CompletionStage<Map<Integer, Long>> correctClock(OptionalInt group, boolean isDryRun) {
+        return runAsync(() -> new ClockCorrectionCoordinator(clientFactory).correct(group, isDryRun));
     }
 
     private boolean isSpare(ClusterStatus status, String name) {

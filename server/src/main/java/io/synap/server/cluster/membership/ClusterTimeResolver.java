@@ -32,7 +32,12 @@ final class ClusterTimeResolver {
     private record TimeSample(ClusterTime time, long receivedNanos) {
         ClusterTime extrapolateTo(long laterNanos) {
             long millis = time.stateMillis() + TimeUnit.NANOSECONDS.toMillis(laterNanos - receivedNanos);
-            return new ClusterTime(millis, time.wallAheadMillis(), time.shownAheadMillis());
+            return new ClusterTime(
+                    millis,
+                    time.wallAheadMillis(),
+                    time.shownAheadMillis(),
+                    /* estimated= */ false,
+                    time.correctionId());
         }
     }
 

@@ -191,6 +191,8 @@ final class MemberStatusPoller implements AutoCloseable {
      */
     synchronized void becomeClusterTimeSource() throws IOException {
         electedNanos = scheduler.nanoTime();
+        // The record's listener may not have run yet.
+        ClockCorrectionStore.applyStored(node);
         ClusterTimeResolver.resolve(
                 scheduler, node.time(), raftClient.otherMembers(leaderTracker.self()), this::fetchTime);
         node.time().becomeLeader(node.engine().time());

@@ -218,7 +218,7 @@ final class ShardGroupPoller {
                             .findFirst()
                             .orElse(0)
                     == peerGroup) {
-                clock.followLeader(peerTime, roundTripMillis);
+                clock.followGroup(peerTime, roundTripMillis);
             }
             if (isLeader) {
                 // Stay this group's time source, without advancing the clock.

@@ -88,6 +88,10 @@ public final class ClusterDescriptors {
                     integer("keys", "The number of keys in the group."),
                     integer("used_bytes", "The group's data memory."),
                     integer("feature_level", "The data format level that all members of the group support.")));
+    private static final FieldSchema CLOCK_STEP = type(
+            "ClockStep",
+            GROUP,
+            integer("step_ms", "How far the clock is set forward; negative if it is set back, and 0 if it is right."));
     private static final FieldSchema GROUP_SHARE = type(
             "GroupShare",
             GROUP,
@@ -176,6 +180,13 @@ public final class ClusterDescriptors {
             .takes(NODE)
             .returns(CHANGED)
             .route(CommandRoute.post("/api/v1/cluster/remove"));
+    static final CommandSpec CLUSTER_CORRECT_CLOCK = ALL.admin(
+                    "cluster.correct_clock", "Steps the cluster clock to the system clocks of the members.")
+            .takes(optional(
+                    GROUP.about("The number of a shard group; by default all groups."),
+                    DRY_RUN.about("Return the steps, and change nothing.")))
+            .returns(CHANGED, array("groups", CLOCK_STEP, "The step of each shard group."))
+            .route(CommandRoute.post("/api/v1/cluster/correct-clock"));
     static final CommandSpec CLUSTER_GROUPS = ALL.declare(
                     Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
             .returns(array("groups", SHARD_GROUP, "The shard groups."))

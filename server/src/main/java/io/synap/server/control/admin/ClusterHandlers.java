@@ -18,6 +18,7 @@ import io.synap.server.core.value.ResultEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 
 /** Handlers for cluster commands. Confined to one event loop. */
@@ -32,6 +33,7 @@ final class ClusterHandlers {
         registry.add(ClusterDescriptors.CLUSTER_STATUS, this::status)
                 .add(ClusterDescriptors.CLUSTER_DRAIN, this::drainLeadership)
                 .add(ClusterDescriptors.CLUSTER_REMOVE, this::removeMember)
+                .add(ClusterDescriptors.CLUSTER_CORRECT_CLOCK, this::correctClock)
                 .add(ClusterDescriptors.CLUSTER_GROUPS, this::listGroups)
                 .add(ClusterDescriptors.CLUSTER_ADD_GROUP, this::addGroup)
                 .add(ClusterDescriptors.CLUSTER_REMOVE_GROUP, this::removeGroup)
@@ -66,6 +68,24 @@ final class ClusterHandlers {
     private void removeMember(CommandCall call) {
         String member = call.payload().text(ClusterDescriptors.NODE);
         respondChanged(call, admin.cluster().removeMember(member, call.clientId()));
+    }
+
+    private void correctClock(CommandCall call) {
+        OptionalInt group = call.payload().find(ClusterDescriptors.GROUP) == null
+                ? OptionalInt.empty()
+                : OptionalInt.of(clampedIntArgument(call, "group"));
+        boolean isDryRun = call.payload().flag(ClusterDescriptors.DRY_RUN.name());
+        call.await(admin.cluster().correctClock(group, isDryRun), steps -> {
+            ResultEncoder out = call.out();
+            boolean changed = !isDryRun && steps.values().stream().anyMatch(millis -> millis != 0);
+            out.beginObject().name("changed").flag(changed);
+            out.name("groups").beginArray();
+            steps.forEach((number, millis) -> {
+                out.beginObject().name("group").number(number);
+                out.name("step_ms").number(millis).endObject();
+            });
+            out.endArray().endObject();
+        });
     }
 
     /** Lists the shard groups with their shards. */

@@ -34,6 +34,9 @@ public final class FeatureLevel {
     /** The level from which members keep a connection to the leader, and serve their own clients. */
     public static final int MEMBER_LINK = 6;
 
+    /** The level from which members apply a stored correction of the cluster clock. */
+    public static final int CLOCK_CORRECTION = 9;
+
     /** The level from which members start an election as soon as a majority has lost the leader. */
     public static final int FORCED_ELECTIONS = 6;
 

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A replica uses its primary's offset. After a promotion it keeps that offset if the two wall clocks are
  *       synchronized, so that every deadline reads the same as before.
  *   <li>Cluster members share their leader's engine time and client offset, and both continue across a failover. If
- *       this cluster clock differs too much from the leader's wall clock, it is slewed towards it.
+ *       this cluster clock differs too much from the leader's wall clock, it is slewed towards it. An
+ *       administrator can step it instead, with a {@link ClockCorrection}.
  * </ul>
  *
  * <p>The offsets are persisted, so that engine time continues after a restart. After a reboot, a member can only
@@ -41,7 +42,7 @@ public final class NodeClock {
     private static final long SIGNIFICANT_DIFFERENCE_MILLIS = 1000;
 
     /** Wall clocks that differ by at most this count as synchronized. */
-    private static final long SKEW_MILLIS_MAX = 500;
+    public static final long SKEW_MILLIS_MAX = 500;
 
     /** The maximum rate at which the cluster clock is slewed, in percent of elapsed time. */
     private static final int SLEW_PERCENT = 10;
@@ -101,6 +102,8 @@ public final class NodeClock {
      * it from the cluster; guarded by this.
      */
     private boolean estimated;
+    /** The ID of the last correction that the client offset includes; 0 if there was none. Guarded by this. */
+    private long correctionId;
 
     /**
      * The last persisted state. Confined to the thread that calls {@link #checkAndPersist}, like the next two fields.
@@ -148,6 +151,7 @@ public final class NodeClock {
         clientOffsetMillis = isClusterMember
                 ? persisted.shownAheadMillis()
                 : wallOffsetMillis + skewIfTolerated(persisted.shownAheadMillis() - persisted.wallAheadMillis());
+        correctionId = persisted.correctionId();
         lastSlewNanos = reading.nanos();
         logWallClockJump(wallOffsetMillis - persisted.wallAheadMillis());
         persist(currentState());
@@ -215,11 +219,14 @@ public final class NodeClock {
 
     /** The time that is sent to the other members. */
     public synchronized ClusterTime clusterTime() {
-        return new ClusterTime(now(), wallOffsetMillis, clientOffsetMillis, estimated);
+        // This call updates the wall clock offset too.
+        long offsetMillis = currentClientOffsetMillis();
+        return new ClusterTime(now(), wallOffsetMillis, offsetMillis, estimated, correctionId);
     }
 
     /**
-     * Adopts the leader's time, unless the leader has only estimated it.
+     * Adopts the leader's time, unless the leader has only estimated it. The client offset is adopted only if both have
+     * applied the same correction, so that a delayed message cannot undo one.
      *
      * @param transitMillisMax the longest that the message may have been in transit
      */
@@ -233,10 +240,46 @@ public final class NodeClock {
         shiftEngineTime(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + transitMillisMax) - now);
         // In ClusterTime, stateMillis is the engine time, wallAheadMillis the sender's wall clock offset, and
         // shownAheadMillis the client offset.
-        leaderOffsetMillis = leader.wallAheadMillis();
-        clientOffsetMillis = leader.shownAheadMillis();
-        slewing = false;
+        if (leader.correctionId() == correctionId) {
+            leaderOffsetMillis = leader.wallAheadMillis();
+            clientOffsetMillis = leader.shownAheadMillis();
+            slewing = false;
+        }
         estimated = false;
+    }
+
+    /** Like {@link #followLeader}, for the leader of another shard group. Each group has its own correction IDs. */
+    public synchronized void followGroup(ClusterTime leader, long transitMillisMax) {
+        followLeader(
+                new ClusterTime(
+                        leader.stateMillis(),
+                        leader.wallAheadMillis(),
+                        leader.shownAheadMillis(),
+                        leader.estimated(),
+                        correctionId),
+                transitMillisMax);
+    }
+
+    /**
+     * Steps the cluster clock to the correction that the data contains, unless the clock includes it already. Engine
+     * time does not change.
+     *
+     * @param stored null if the data has none
+     */
+    public synchronized void applyCorrection(@Nullable ClockCorrection stored) {
+        // A server outside a cluster only notes the ID, so that it does not repeat the step if it becomes a member.
+        if (stored != null && stored.id() != correctionId && isClusterMember) {
+            LOG.info(
+                    "the cluster clock is corrected by {} ms; TTLs, leases and delays do not change",
+                    stored.clientOffsetMillis() - clientOffsetMillis);
+            clientOffsetMillis = stored.clientOffsetMillis();
+            if (leaderOffsetMillis != null) {
+                // The last reading of the leader's wall clock may be older than the repair of that clock.
+                leaderOffsetMillis = clientOffsetMillis;
+            }
+            slewing = false;
+        }
+        correctionId = stored == null ? 0 : stored.id();
     }
 
     /**
@@ -374,6 +417,7 @@ public final class NodeClock {
         boolean offsetDue = currentState.shownAheadMillis() != lastPersisted.shownAheadMillis()
                 && (clocks.nanos().getAsLong() - persistedNanos) / 1_000_000 >= PERSIST_INTERVAL_MILLIS;
         if (offsetDue
+                || currentState.correctionId() != lastPersisted.correctionId()
                 || currentState.differenceMillis(lastPersisted) >= SIGNIFICANT_DIFFERENCE_MILLIS
                 || !currentState.boot().equals(lastPersisted.boot())) {
             persist(currentState);
@@ -396,7 +440,11 @@ public final class NodeClock {
     private synchronized PersistedClock currentState() {
         // An empty boot ID tells the next start that the time is still an estimate.
         return new PersistedClock(
-                estimated ? "" : clocks.bootId(), engineTimeAtBootMillis, wallOffsetMillis, clientOffsetMillis);
+                estimated ? "" : clocks.bootId(),
+                engineTimeAtBootMillis,
+                wallOffsetMillis,
+                clientOffsetMillis,
+                correctionId);
     }
 
     private void persist(PersistedClock currentState) {

@@ -51,6 +51,7 @@ class CliCommandCoverageTest {
         client.kill                  clients
         client.list                  clients
         cluster.add_group            cluster add-group
+        cluster.correct_clock        cluster correct-clock
         cluster.drain                cluster drain
         cluster.groups               cluster groups
         cluster.move                 cluster move

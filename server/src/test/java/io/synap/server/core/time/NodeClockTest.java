@@ -90,6 +90,61 @@ final class NodeClockTest {
     }
 
     @Test
+    void correctionStepsOnlyTheClientOffset() {
+        NodeClock clock = member(machine, PersistedClock.NONE);
+        machine.wall -= 2 * HOUR;
+        assertThat(clock.clusterTime().skewMillis()).isEqualTo(-2 * HOUR);
+
+        clock.applyCorrection(new ClockCorrection(NOON, -2 * HOUR));
+
+        assertTime(clock, NOON, -2 * HOUR);
+        assertThat(clock.clientClock().millis()).isEqualTo(machine.wall);
+    }
+
+    @Test
+    void leaderTimeFromBeforeACorrectionDoesNotUndoIt() {
+        NodeClock follower = member(machine, PersistedClock.NONE);
+        ClusterTime uncorrected = new ClusterTime(NOON, 0, 0);
+        follower.followLeader(uncorrected, 0);
+        follower.applyCorrection(new ClockCorrection(NOON, -2 * HOUR));
+
+        follower.followLeader(uncorrected, 0);
+        machine.pass(1000);
+        follower.checkAndPersist();
+        assertTime(follower, NOON + 1000, -2 * HOUR);
+
+        follower.followLeader(new ClusterTime(NOON + 1000, -HOUR, -HOUR, /* estimated= */ false, NOON), 0);
+        assertTime(follower, NOON + 1000, -HOUR);
+    }
+
+    @Test
+    void restartDoesNotRepeatACorrectionAfterTheOffsetHasMovedOn() {
+        NodeClock clock = member(machine, PersistedClock.NONE);
+        ClockCorrection correction = new ClockCorrection(NOON, -2 * HOUR);
+        clock.applyCorrection(correction);
+        clock.followGroup(new ClusterTime(NOON, -HOUR, -HOUR), 0);
+        clock.checkAndPersist();
+
+        NodeClock restarted = member(machine, machine.kept);
+        restarted.applyCorrection(correction);
+
+        assertTime(restarted, NOON, -HOUR);
+    }
+
+    @Test
+    void singleServerIgnoresTheCorrectionInItsDataAlsoWhenItBecomesAMember() {
+        ClockCorrection correction = new ClockCorrection(NOON - HOUR, -2 * HOUR);
+        NodeClock single = start(0);
+        single.applyCorrection(correction);
+        single.checkAndPersist();
+        assertTime(single, NOON, 0);
+
+        NodeClock member = member(machine, kept);
+        member.applyCorrection(correction);
+        assertTime(member, NOON, 0);
+    }
+
+    @Test
     void wallClockJumpFrom1970ToPresentLeavesMonotonicNodeTimeUnchanged() {
         machine.wall = 60_000;
         NodeClock clock = start(0);

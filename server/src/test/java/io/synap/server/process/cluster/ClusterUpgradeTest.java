@@ -106,6 +106,14 @@ class ClusterUpgradeTest {
 
     @Test
     @Tag("nightly")
+    void clockCorrectionIsRefusedBelowItsFeatureLevel() {
+        int leader = members.write("a", "1");
+
+        assertThat(members.http(leader, "POST", "/cluster/correct-clock", "{}")).contains("FEATURE_NOT_READY");
+    }
+
+    @Test
+    @Tag("nightly")
     void followerReplicatesAllDataEvenIfItExceedsTheFollowersOwnSizeLimits() {
         int leader = members.write("a", "1");
         int other = (leader + 1) % ClusterProcesses.COUNT;

@@ -195,6 +195,7 @@ public final class CommandSamples {
         cluster.status {}
         cluster.drain {'node':'n1'}
         cluster.remove {'node':'n1'}
+        cluster.correct_clock {'group':1,'dry_run':true}
         cluster.groups {}
         cluster.add_group {'nodes':'m1@127.0.0.1:1'}
         cluster.remove_group {'group':2}
