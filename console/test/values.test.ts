@@ -26,6 +26,9 @@ test('offsets that a crash has skipped are not counted', () => {
   // A viewer has seen events that the crash has lost, or is ahead of the last poll.
   expect(countBetween(310, SKIP + 300)).toBe(0);
   expect(countBetween(SKIP + 300, 290)).toBe(0);
+  // The gap of a recovery gives no count, but later offsets do.
+  expect(countBetween(10, 2 ** 50 + 12_345)).toBe(0);
+  expect(countBetween(2 ** 50 + 45, 2 ** 50 + 12_345)).toBe(12_300);
 });
 
 test('figures have units', () => {
