@@ -69,7 +69,7 @@
     ]}
   />
   {#if length > 0 && hasSkipBetween(first_offset, next_offset - 1)}
-    <p class="muted">The offsets skip 2<sup>32</sup> numbers after a crash or a restore, so that none is used twice.</p>
+    <p class="muted">The offsets skip ahead after a crash or a restore, so that none is used twice.</p>
   {/if}
   <Tabs tabs={{ events: 'Events', groups: 'Consumer groups' }} current={tab} keep={{ name: room }} />
   {#if tab === 'groups'}

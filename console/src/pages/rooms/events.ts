@@ -66,7 +66,7 @@ export const LINE_COLUMNS: Column<Line>[] = [
 
 /** The event with an id; undefined if it is gone or forbidden, or if the text is no id of this server. */
 export async function eventById(id: string, signal: AbortSignal): Promise<StoredEvent | undefined> {
-  const [, room, offset] = /^(.+):\d+:(\d{1,15})$/s.exec(id) ?? [];
+  const [, room, offset] = /^(.+):\d+:(\d{1,16})$/s.exec(id) ?? [];
   if (!room) return undefined;
   const found = await ask<StoredEvent>('stream.get', { room, offset: Number(offset) }, signal).catch(
     (error: unknown) => (isForbidden(error) ? undefined : absent(error)),

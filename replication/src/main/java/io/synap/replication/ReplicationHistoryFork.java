@@ -56,6 +56,9 @@ final class ReplicationHistoryFork {
                 .max()
                 .orElseThrow();
         if (cause.isRecovery() || Incarnations.isRecovered(highest)) {
+            if (cause.isRecovery() && !Incarnations.followsClock(highest, wallMillis)) {
+                LOG.warn("the wall clock is wrong, or was ahead at an earlier recovery, so versions, ids and offsets of the lost state can repeat; see docs/reference/backup.md");
+            }
             startIncarnation(Incarnations.next(highest, wallMillis));
         } else {
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
@@ -112,6 +113,29 @@ final class RecoveryIncarnationTest {
         try (TestNode restored = start(RESTORED, policy)) {
             assertThat(IntStream.range(0, HashSlots.SHARDS).mapToLong(restored.state()::sequence))
                     .allMatch(sequence -> sequence > lostVersion + 1000 * EpochSequenceNumbers.SKIPPED);
+        }
+    }
+
+    @Test
+    void powerCutAtAnyStepOfTheFirstStartDoesNotUndoTheRecovery() throws IOException {
+        boolean isCut = true;
+        for (int steps = 1; isCut; steps++) {
+            Path directory = Path.of("/restored" + steps);
+            restore(directory);
+            files.cutPowerAfter(steps);
+            try {
+                start(directory, FsyncPolicy.ALWAYS).close();
+            } catch (IOException e) {
+                assertThat(files.hasPower()).as("%s", e).isFalse();
+            }
+            isCut = !files.hasPower();
+            files.restorePower(new Random(steps));
+
+            try (TestNode restored = start(directory, FsyncPolicy.ALWAYS)) {
+                assertThat(IntStream.range(0, HashSlots.SHARDS).mapToLong(restored.state()::sequence))
+                        .as("after %d steps", steps)
+                        .allMatch(Incarnations::isRecovered);
+            }
         }
     }
 

@@ -39,12 +39,16 @@ public final class Incarnations {
      * @param wallMillis the wall clock, in milliseconds since 1970
      */
     public static long next(long highestKnown, long wallMillis) {
-        boolean isPlausible = wallMillis >= ORIGIN_MILLIS && wallMillis <= LAST_MILLIS;
-        long next = isPlausible && highestKnown <= ofTime(wallMillis) + LEAD_MAX
+        long next = followsClock(highestKnown, wallMillis)
                 ? Math.max(ofTime(wallMillis), highestKnown + STEP_MIN)
                 : Math.max(highestKnown, MIN) + EpochSequenceNumbers.SKIPPED;
         // The lower 32 bits of a sequence count operations, so with zeros the shard would count as empty.
         return Math.min(next, MAX) | 1;
+    }
+
+    /** Whether {@link #next} uses the clock. If it does not, the incarnation may be below numbers of the lost state. */
+    public static boolean followsClock(long highestKnown, long wallMillis) {
+        return wallMillis >= ORIGIN_MILLIS && wallMillis <= LAST_MILLIS && highestKnown <= ofTime(wallMillis) + LEAD_MAX;
     }
 
     private static long ofTime(long wallMillis) {

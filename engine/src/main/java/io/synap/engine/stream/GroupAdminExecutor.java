@@ -79,7 +79,7 @@ final class GroupAdminExecutor {
                 : 0;
     }
 
-    private static @Nullable ErrorCode validate(
+    private @Nullable ErrorCode validate(
             @Nullable StreamRoom room, long name, int nameLength, CreateRequest request) {
         if (room == null && !request.createsRoom()) {
             return ErrorCode.ROOM_NOT_FOUND;
@@ -94,8 +94,9 @@ final class GroupAdminExecutor {
         return isInRange(request.start(), room == null ? 0 : room.nextOffset()) ? null : ErrorCode.OFFSET_OUT_OF_RANGE;
     }
 
-    private static boolean isInRange(Start start, long nextOffset) {
-        return !(start instanceof Start.At at) || (at.offset() >= 0 && at.offset() <= nextOffset);
+    /** An offset that a recovery may have lost is valid, and stands for the room's end. */
+    private boolean isInRange(Start start, long nextOffset) {
+        return !(start instanceof Start.At at) || (at.offset() >= 0 && at.offset() <= Math.max(nextOffset, rooms.incarnation.start()));
     }
 
     boolean setPosition(SharedConsumerGroup group, OperationOutcome outcome) {
@@ -122,7 +123,7 @@ final class GroupAdminExecutor {
                 group.lastIdNumber = room.lastIdNumber();
                 group.cursor = room.nextOffset();
             }
-            case Start.At at -> seekToOffset(group, at.offset());
+            case Start.At at -> seekToOffset(group, Math.min(at.offset(), room.nextOffset()));
         }
     }
 

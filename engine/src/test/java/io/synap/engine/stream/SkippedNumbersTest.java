@@ -171,9 +171,10 @@ class SkippedNumbersTest {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             store.apply(new ShardControlOperation.StartIncarnation(INCARNATION));
             store.apply(new QueueOperation.Configure(JOBS, QueueOperation.ConfigureMode.EITHER, Map.of()));
-            // Delayed messages become ready out of order, so an index sorts them.
-            for (int priority : new int[] {1, 8, 1, 9, 8}) {
-                long delayMillis = 100 - store.log.size();
+            // The second message of each priority becomes ready last, so an index sorts it.
+            for (int i = 0; i < 6; i++) {
+                int priority = i < 3 ? 1 : 9;
+                long delayMillis = i % 3 == 1 ? 100 : 50;
                 store.apply(new QueueOperation.Publish(
                         JOBS,
                         List.of(new QueueOperation.Message(
@@ -182,12 +183,12 @@ class SkippedNumbersTest {
             store.now += 100;
             store.apply(new ShardControlOperation.ExpireDueItems(10));
             List<Long> ids = new ArrayList<>();
-            store.apply(new QueueOperation.Receive(JOBS, Bytes.utf8("c"), 5, 0, false), message -> {
+            store.apply(new QueueOperation.Receive(JOBS, Bytes.utf8("c"), 6, 0, false), message -> {
                 ids.add(QueueMessageBlock.id(message) - INCARNATION);
                 assertThat(QueueMessageBlock.publishedMillis(message)).isEqualTo(store.now - 100);
             });
 
-            assertThat(ids).containsExactly(3L, 1L, 4L, 0L, 2L);
+            assertThat(ids).containsExactly(3L, 4L, 5L, 0L, 1L, 2L);
         }
     }
 
@@ -212,6 +213,20 @@ class SkippedNumbersTest {
             assertThat(List.of(2L, 3L, first + 3, first + 4, second))
                     .map(room::everContained)
                     .containsExactly(true, false, true, false, true);
+        }
+    }
+
+    @Test
+    void sharedGroupThatStartsAtALostOffsetGetsTheNextEvent() {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            prepare(store);
+            store.apply(new ShardControlOperation.StartIncarnation(INCARNATION));
+            assertThat(store.apply(new SharedGroupOperation.SetPosition(ROOM, GROUP, new SharedGroupOperation.Start.At(40), -1)).applied()).isTrue();
+            store.fill("room", 1);
+            List<Long> deliveries = new ArrayList<>();
+            store.apply(new SharedGroupOperation.Read(ROOM, GROUP, Bytes.utf8("c"), 9, Long.MAX_VALUE, false, 0, 10), deliveries::add);
+
+            assertThat(deliveries).hasSize(1);
         }
     }
 

@@ -440,13 +440,12 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static PersistenceOptions persistenceOptions(SynapConfig config, ReplicaOfState replicaOf, FileStore files)
             throws IOException {
         // A backup that nobody has restored must start its own history before a cluster is bootstrapped from it.
-        boolean bootstrapsFromBackup = bootstrapsWithData(config, files)
-                && ManifestFile.isCopy(files, config.persistence().dir());
+        boolean isBackup = ManifestFile.isCopy(files, config.persistence().dir());
         return new PersistenceOptions(
                 walOptions(config, replicaOf),
                 snapshotOptions(config),
                 Runtime.getRuntime().availableProcessors(),
-                !replicaOf.isPrimary() || (config.cluster().enabled() && !bootstrapsFromBackup));
+                !replicaOf.isPrimary() || (config.cluster().enabled() && !isBackup));
     }
 
     private static WalOptions walOptions(SynapConfig config, ReplicaOfState replicaOf) {

@@ -9,6 +9,7 @@ import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.oplog.Incarnations;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -141,8 +142,8 @@ final class AlertRuleEvaluator {
     /** Skips records that retention removed before they were read. The next evaluation reports the loss as an error. */
     void skipLostRecords(long firstOffset) {
         if (nextOffsetToConsume() < firstOffset) {
+            hasLostRecords |= !Incarnations.liesBetween(nextRecordOffset, firstOffset);
             nextRecordOffset = firstOffset;
-            hasLostRecords = true;
         }
     }
 

@@ -118,7 +118,12 @@ public final class RebalanceCoordinator {
                         && last.without().equals(drainedGroups)
                 ? last
                 : new Rebalance(
-                        last.id() + 1, state, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, "")));
+                        nextId(last), state, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, "")));
+    }
+
+    /** A restore can have lost later rebalances, which clients still follow by their ids. */
+    private long nextId(Rebalance last) {
+        return Math.max(last.id(), topology.highestIncarnation()) + 1;
     }
 
     private Rebalance respondAfterCommit(Rebalance rebalance) throws IOException, InterruptedException {
@@ -208,7 +213,7 @@ public final class RebalanceCoordinator {
         Rebalance next = last.isRunning()
                 ? last
                 : new Rebalance(
-                        last.id() + 1,
+                        nextId(last),
                         State.RUNNING,
                         /* isAutomatic= */ true,
                         last.groups(),

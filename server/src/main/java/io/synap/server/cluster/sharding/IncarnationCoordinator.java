@@ -63,9 +63,8 @@ final class IncarnationCoordinator {
 
     /** The highest incarnation that this group knows; 0 if no shard of the cluster is known to have been recovered. */
     long highestKnown() {
-        return IntStream.range(0, HashSlots.SHARDS)
-                .mapToLong(shard -> node.engine().shard(shard).incarnation())
-                .reduce(stored(), Math::max);
+        node.groups().recordIncarnation(stored());
+        return node.groups().highestIncarnation();
     }
 
     /** Must be called before shards are locked. */
@@ -79,14 +78,11 @@ final class IncarnationCoordinator {
         return record == null ? 0 : Long.parseLong(new String(record.value().toArray(), StandardCharsets.UTF_8));
     }
 
-    /** Stores a higher incarnation. A group that cannot commit it, as with a full disk, must not delay a recovery. */
-    private synchronized void remember(long incarnation) throws InterruptedException {
-        try {
-            if (incarnation > stored() && node.featureLevel().allows(FeatureLevel.INCARNATIONS)) {
-                committer.storeRecord(RECORD, Long.toString(incarnation));
-            }
-        } catch (IOException e) {
-            LOG.warn("this group has not stored the incarnation {} of a recovery: {}", incarnation, e.getMessage());
+    /** Stores the highest known incarnation, unless the record has it. The leader calls this periodically. */
+    void store() throws IOException, InterruptedException {
+        long highest = highestKnown();
+        if (highest > stored() && node.featureLevel().allows(FeatureLevel.INCARNATIONS)) {
+            committer.storeRecord(RECORD, Long.toString(highest));
         }
     }
 
@@ -94,9 +90,7 @@ final class IncarnationCoordinator {
     void exchange(ShardLeaderClient peer, long incarnation) throws IOException, InterruptedException {
         RecoveryResponse response = peer.call(
                 TopologyRpcs.RECOVERY, new RecoveryRequest(node.groups().ownGroup(), incarnation));
-        if (response.incarnation() > incarnation) {
-            remember(response.incarnation());
-        }
+        node.groups().recordIncarnation(response.incarnation());
         for (Map.Entry<Integer, Long> entry : response.ownershipEpochs().entrySet()) {
             ShardPlacement placement = node.engine().shard(entry.getKey()).placement();
             // The lost state had exactly this epoch, so a group that has received the shard since then still wins.
@@ -107,8 +101,8 @@ final class IncarnationCoordinator {
         }
     }
 
-    RecoveryResponse handleExchange(RecoveryRequest request) throws InterruptedException {
-        remember(request.incarnation());
+    RecoveryResponse handleExchange(RecoveryRequest request) {
+        node.groups().recordIncarnation(request.incarnation());
         NavigableMap<Integer, Long> epochs = new TreeMap<>();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             ShardPlacement known = node.groups().latestPlacement(shard);
@@ -131,11 +125,11 @@ final class IncarnationCoordinator {
     }
 
     /**
-     * Starts an incarnation in shards that a lost group may have served. They must be locked.
+     * Serves shards that a lost group may have served, in another incarnation. They must be locked.
      *
      * @param shards bit i is shard i
      */
-    void startAfterTakeOver(ShardMigrationCommitter.Operations operations, long shards, Knowledge known) {
+    void takeOver(ShardMigrationCommitter.Operations operations, long shards, Knowledge known) {
         if (node.featureLevel().inUse() >= FeatureLevel.INCARNATIONS) {
             start(operations, known, shard -> (shards & 1L << shard) != 0);
         } else if (shards != 0) {
@@ -143,6 +137,11 @@ final class IncarnationCoordinator {
                     "this group is below feature level {}, so the versions, ids and offsets of the shards that it"
                             + " takes over can repeat",
                     FeatureLevel.INCARNATIONS);
+        }
+        // The placement comes last, so that the change feed takes the versions of the lost group as earlier than it.
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            int shard = Long.numberOfTrailingZeros(remaining);
+            operations.execute(shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node, shard)));
         }
     }
 
@@ -152,6 +151,9 @@ final class IncarnationCoordinator {
                 .mapToLong(shard -> node.engine().shard(shard).sequence())
                 .reduce(known.incarnation(), Math::max);
         long incarnation = Incarnations.next(highest, known.wallMillis());
+        if (shards.length > 0 && !Incarnations.followsClock(highest, known.wallMillis())) {
+            LOG.warn("the wall clocks are wrong, or one was ahead at an earlier recovery, so versions, ids and offsets continue 2^32 above the known ones; see docs/reference/backup.md");
+        }
         for (int shard : shards) {
             operations.execute(shard, new ShardControlOperation.StartIncarnation(incarnation));
         }

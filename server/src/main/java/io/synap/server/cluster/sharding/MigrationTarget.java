@@ -271,7 +271,6 @@ final class MigrationTarget {
             for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
                 int shardIndex = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(shardIndex).placement();
-                ShardPlacement served = takeOverPlacement(node, shardIndex);
                 if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
                     // Set AWAY first, which deletes any partly received data.
                     operations.execute(
@@ -279,13 +278,12 @@ final class MigrationTarget {
                             new ShardControlOperation.SetPlacement(
                                     new ShardPlacement(State.AWAY, current.group(), current.epoch())));
                     emptyShardCount[0]++;
-                } else if (current.state() != State.SERVED || !node.engine().isFenced(shardIndex)) {
-                    continue;
+                    takenShards |= 1L << shardIndex;
+                } else if (current.state() == State.SERVED && node.engine().isFenced(shardIndex)) {
+                    takenShards |= 1L << shardIndex;
                 }
-                operations.execute(shardIndex, new ShardControlOperation.SetPlacement(served));
-                takenShards |= 1L << shardIndex;
             }
-            incarnations.startAfterTakeOver(operations, takenShards, known);
+            incarnations.takeOver(operations, takenShards, known);
         });
         LOG.warn("this group has taken over {} without data", Plural.of(emptyShardCount[0], "shard"));
         // A restored group serves only after it has compared shard ownership with all other groups. Stop waiting for

@@ -301,7 +301,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             if (node.role() == ReplicationRole.PRIMARY) {
                 resumeAndCleanUpMigrations();
             }
-            updateRestoreFenceAndCopyGuard();
+            updateRecoveryRecords();
             fileReceiver.removeAbandoned();
         } catch (RuntimeException e) {
             LOG.debug("the shard maintenance has failed; will retry", e);
@@ -310,13 +310,16 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     }
 
     /**
-     * Updates the restore fence, and stores which groups have confirmed that this group is the original and not a
-     * restored copy.
+     * Updates the restore fence. Stores which groups have confirmed that this group is the original and not a restored
+     * copy, and the highest incarnation.
      */
-    private void updateRestoreFenceAndCopyGuard() throws InterruptedException {
+    private void updateRecoveryRecords() throws InterruptedException {
         try {
             restoreFence.update();
             new GroupCopyGuard(clientFactory).store(committer);
+            if (node.role() == ReplicationRole.PRIMARY && !node.groups().otherGroups().isEmpty()) {
+                incarnations.store();
+            }
         } catch (IOException e) {
             LOG.debug("cannot update the shard group records; will retry", e);
         }

@@ -1,7 +1,6 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.log.OperationLog;
@@ -160,15 +159,11 @@ final class ShardMigrationScheduler {
                 int shard = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(shard).placement();
                 if (current.state() == State.LEAVING && lostGroups.contains(current.group())) {
-                    // Serve the shard with a much higher epoch, so that this group wins if the lost target returns.
-                    operations.execute(
-                            shard,
-                            new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node, shard)));
                     abortedShards |= 1L << shard;
                 }
             }
-            // The lost target may have served these shards already.
-            incarnations.startAfterTakeOver(operations, abortedShards, known);
+            // The lost target may have served these shards already. With a take-over, this group wins if it returns.
+            incarnations.takeOver(operations, abortedShards, known);
         });
         LOG.warn("the migrations to the lost groups {} are aborted", lostGroups);
         return NoBody.INSTANCE;

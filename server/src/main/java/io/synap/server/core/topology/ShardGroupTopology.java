@@ -94,6 +94,8 @@ public final class ShardGroupTopology {
     /** The shards that are not served here; bit i is shard i. */
     private final AtomicLong unservedShards = new AtomicLong();
 
+    private final AtomicLong reportedIncarnation = new AtomicLong();
+
     private volatile String topologyRecord = "";
     private volatile int ownGroup = FIRST;
     private volatile List<Integer> otherGroupNumbers = List.of();
@@ -257,6 +259,20 @@ public final class ShardGroupTopology {
         ShardPlacement local = engine.shard(shard).placement();
         ShardPlacement reported = reportedPlacements.get(shard);
         return !local.isOwned() && reported != null && reported.epoch() >= local.epoch() ? reported : local;
+    }
+
+    /** Records the incarnation of a recovery in any group. */
+    public void recordIncarnation(long incarnation) {
+        reportedIncarnation.accumulateAndGet(incarnation, Math::max);
+    }
+
+    /** The highest incarnation that this node knows; 0 if it knows of no recovery in the cluster. */
+    public long highestIncarnation() {
+        long highest = reportedIncarnation.get();
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            highest = Math.max(highest, engine.shard(shard).incarnation());
+        }
+        return highest;
     }
 
     /** Returns the {@link #owner} of a shard, or 0 while this group owns the shard but does not serve it. */

@@ -191,13 +191,13 @@ public final class ExclusiveGroupService {
      */
     public long commitOffsets(Bytes group, Bytes member, long generation, List<PartitionOffset> offsets) {
         ExclusiveGroupState state = get(group);
-        checkOffsets(state, offsets);
+        List<PartitionOffset> checked = checkOffsets(state, offsets);
         if (member.length() == 0 && !state.members().isEmpty()) {
             throw new SynapException(
                     ErrorCode.MEMBER_NOT_FOUND,
                     "the group has members, so a commit needs a member id and its generation");
         }
-        return shards.execute(new TopicOperation.Commit(group, member, generation, offsets));
+        return shards.execute(new TopicOperation.Commit(group, member, generation, checked));
     }
 
     /**
@@ -208,26 +208,34 @@ public final class ExclusiveGroupService {
      * @throws SynapException GROUP_NOT_FOUND, PARTITION_NOT_FOUND, OFFSET_OUT_OF_RANGE
      */
     public long resetOffsets(Bytes group, List<PartitionOffset> offsets) {
-        checkOffsets(get(group), offsets);
-        return shards.execute(new TopicOperation.ResetOffsets(group, offsets));
+        return shards.execute(new TopicOperation.ResetOffsets(group, checkOffsets(get(group), offsets)));
     }
 
-    private void checkOffsets(ExclusiveGroupState group, List<PartitionOffset> offsets) {
+    /**
+     * Returns the offsets to store. One that a recovery may have lost becomes the partition's end, because a refusal would
+     * also block the consumer's commits for its other partitions.
+     */
+    private List<PartitionOffset> checkOffsets(ExclusiveGroupState group, List<PartitionOffset> offsets) {
         if (offsets.isEmpty()) {
             throw TopicShardLookup.invalid("there are no offsets");
         }
         List<PartitionStats> partitions = requirePartitionStats(
                 group, offsets.stream().map(PartitionOffset::partition).toList());
+        List<PartitionOffset> checked = new ArrayList<>(offsets);
         for (int i = 0; i < offsets.size(); i++) {
             PartitionOffset requested = offsets.get(i);
             PartitionStats partition = partitions.get(i);
-            if (requested.offset() < 0 || requested.offset() > partition.nextOffset()) {
+            boolean isBeyondEnd = requested.offset() > partition.nextOffset();
+            if (isBeyondEnd && requested.offset() < access.groups().highestIncarnation()) {
+                checked.set(i, new PartitionOffset(requested.partition(), partition.nextOffset()));
+            } else if (isBeyondEnd || requested.offset() < 0) {
                 throw new SynapException(
                         ErrorCode.OFFSET_OUT_OF_RANGE,
                         "offset " + requested.offset() + " of partition " + requested.partition() + " is not in 0 to "
                                 + partition.nextOffset());
             }
         }
+        return checked;
     }
 
     /**

@@ -3,11 +3,15 @@ package io.synap.server.cluster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.record.SystemRecordState;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.ServerInternals;
+import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
@@ -116,12 +120,37 @@ class IncarnationAcrossGroupsTest {
     @Test
     @Tag("nightly")
     void survivorsClockProtectsARestoreOnAMachineWhoseClockIsBehind() throws IOException {
-        restoreSecondGroup(Duration.ZERO);
-        Numbers first = write(2);
+        long ofCorrectClock = Incarnations.next(0, System.currentTimeMillis());
 
         restoreSecondGroup(Duration.ofDays(-1));
 
-        write(2).assertAbove(first);
+        assertThat(write(2).version()).isGreaterThan(ofCorrectClock);
+    }
+
+    @Test
+    @Tag("nightly")
+    void watchFromAVersionOfTheLostGroupReportsAGap() throws InterruptedException {
+        long lost = write(2).version();
+        takeOver();
+
+        try (JsonWebSocketClient socket = groups.socket(1, null)) {
+            JsonNode reply = socket.ask("kv.watch", "{'keys':['lock'],'from_version':" + lost + "}");
+            assertThat(reply.findValuesAsText("recovered")).as("%s", reply).containsExactly("false");
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void commitOfALostOffsetInAnotherGroupStoresThePartitionsEnd() throws IOException {
+        groups.json(1, "POST", "/topics/%7Block%7Dt", "{'num_partitions':1}");
+        groups.json(1, "POST", "/consumer-groups/readers", "{'topic':'{lock}t'}");
+        String commit = "{\"partition_id\":0,\"offset\":40}";
+        assertThat(groups.post(1, "/consumer-groups/readers/offsets/commit", commit)).contains("OFFSET_OUT_OF_RANGE");
+
+        restoreSecondGroup(Duration.ZERO);
+
+        Eventually.untilAskingRarely(() -> groups.post(1, "/consumer-groups/readers/offsets/commit", commit).startsWith("200"));
+        assertThat(groups.json(1, "GET", "/consumer-groups/readers/offsets/0", "").get("offset").asLong()).isZero();
     }
 
     @Test
@@ -129,8 +158,8 @@ class IncarnationAcrossGroupsTest {
     void survivorRemembersAnIncarnationFromAClockThatWasAhead() throws IOException {
         restoreSecondGroup(Duration.ofDays(1));
         Numbers first = write(2);
-        Eventually.until(
-                () -> highestKnown(1) == groups.node(2).engine().shard(SHARD).incarnation());
+        Bytes incarnation = Bytes.utf8(Long.toString(groups.node(2).engine().shard(SHARD).incarnation()));
+        Eventually.until(() -> groups.node(1).records().get("incarnation") instanceof SystemRecordState record && record.value().equals(incarnation));
         groups.stop(2);
         groups.stop(1);
         groups.startWith(config -> ServerInternals.start(config, Clock.systemUTC()));
@@ -140,11 +169,6 @@ class IncarnationAcrossGroupsTest {
         restoreSecondGroup(Duration.ZERO);
 
         write(2).assertAbove(first);
-    }
-
-    private long highestKnown(int group) {
-        return new IncarnationCoordinator(groups.node(group), new ShardMigrationCommitter(groups.node(group)))
-                .highestKnown();
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,6 +29,34 @@ final class RestoredLogsTest {
         return LogServerFixture.start(LATER, "persistence.enabled=true", "persistence.dir=" + folder.resolve(data));
     }
 
+    private void restore() throws IOException {
+        BackupCreator.create(folder.resolve("data"), new DiskFileStore(), folder.resolve("backup"));
+        BackupRestorer.restore(
+                folder.resolve("backup"), folder.resolve("restored"), new DiskFileStore(), LATER, new Random(1));
+    }
+
+    @Test
+    void alertRuleDoesNotTakeTheGapOfARestoreForLostRecords() throws IOException {
+        String project;
+        try (LogServerFixture original = start("data")) {
+            project = original.newProject();
+            var _ = original.post("/api/v1/projects/" + project + "/alerts/rules", "{\"id\":\"any\",\"type\":\"rate\",\"threshold\":0,\"interval_ms\":1000}").ok();
+        }
+        restore();
+
+        try (LogServerFixture restored = start("restored")) {
+            SearchFixture logs = new SearchFixture(restored, project);
+            var _ = logs.upload("order one");
+            Eventually.untilAskingRarely(() -> !logs.ask("/alerts").ok().path("data").isEmpty());
+
+            assertThat(restored.get("/metrics").text().lines())
+                    .filteredOn(line -> line.matches(".*alert_evaluations.*failed.*"))
+                    .singleElement()
+                    .asString()
+                    .matches(".* 0(\\.0)?");
+        }
+    }
+
     @Test
     void searchAndExportCoverTheRecordsBeforeAndAfterARestore() throws IOException {
         String project;
@@ -36,9 +65,7 @@ final class RestoredLogsTest {
             project = logs.project();
             var _ = logs.upload("order one");
         }
-        BackupCreator.create(folder.resolve("data"), new DiskFileStore(), folder.resolve("backup"));
-        BackupRestorer.restore(
-                folder.resolve("backup"), folder.resolve("restored"), new DiskFileStore(), LATER, new Random(1));
+        restore();
 
         try (LogServerFixture restored = start("restored")) {
             SearchFixture logs = new SearchFixture(restored, project);
