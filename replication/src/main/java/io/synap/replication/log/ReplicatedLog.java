@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -64,6 +65,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** The longest lease. The next leader waits for its end, so it must be the same in all versions. */
     public static final long LEASE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** A member's disk counts as full without space for this much: the Raft log's open segment and the next one. */
+    private static final long FULL_DISK_BYTES = 16 << 20;
+
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long NOT_LEADING = -1;
 
@@ -81,6 +85,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private final CommittedEntryApplier applier;
     private final List<FsyncListener> commitListeners = new CopyOnWriteArrayList<>();
     private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(); // guarded by itself
+
+    /** The largest record that was refused for lack of disk space since the last {@link #takeRefusedBytes}. */
+    private final AtomicLong refusedBytes = new AtomicLong();
 
     private volatile long leaderTerm = NOT_LEADING;
     /** The thread that proposes entries; null while this member does not propose. */
@@ -453,7 +460,25 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     @Override
     public boolean hasDiskCapacity(long bytes) {
-        return localLog.hasDiskCapacity(bytes);
+        boolean fits = localLog.hasDiskCapacity(bytes);
+        if (!fits) {
+            refusedBytes.accumulateAndGet(bytes, Math::max);
+        }
+        return fits;
+    }
+
+    /**
+     * Whether this member's disk is full. That is so long before {@link #capacity} changes, because the preallocated
+     * segments still take small records.
+     */
+    public boolean isDiskFull() {
+        return capacity() != LogCapacity.ENOUGH || !localLog.hasDiskCapacity(FULL_DISK_BYTES);
+    }
+
+    /** Returns the size of the largest record that was refused since the last call and still does not fit; 0 for none. */
+    public long takeRefusedBytes() {
+        long bytes = refusedBytes.getAndSet(0);
+        return localLog.hasDiskCapacity(bytes) ? 0 : bytes;
     }
 
     @Override

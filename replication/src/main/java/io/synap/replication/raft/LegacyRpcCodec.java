@@ -165,7 +165,8 @@ final class LegacyRpcCodec {
                 ShardSequenceVector.parse(words[4]),
                 parseCapabilities(parts[1]),
                 OptionalLong.empty(),
-                /* isBelowDiskReserve= */ false);
+                /* isBelowDiskReserve= */ false,
+                OptionalLong.empty());
     }
 
     /**

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     it
  * @param isBelowDiskReserve whether its disk has no space for more history or for its log, or cannot write history
  *     files
+ * @param logSpaceBytes the free disk space for its logs, which is 0 if its disk counts as full; empty if it is not known
  */
 public record MemberStatus(
         ClientPorts clients,
@@ -31,4 +32,5 @@ public record MemberStatus(
         ShardSequenceVector sequences,
         MemberCapabilities capabilities,
         OptionalLong connections,
-        boolean isBelowDiskReserve) {}
+        boolean isBelowDiskReserve,
+        OptionalLong logSpaceBytes) {}

@@ -109,6 +109,7 @@ final class MembershipRpcCodec {
                 .setCapabilities(toProto(status.capabilities()));
         status.connections().ifPresent(proto::setConnections);
         proto.setBelowDiskReserve(status.isBelowDiskReserve());
+        status.logSpaceBytes().ifPresent(proto::setLogSpaceBytes);
         AppliedIndex applied = status.appliedIndex();
         if (applied != null) {
             proto.setAppliedIndex(AppliedIndexProto.newBuilder()
@@ -169,7 +170,8 @@ final class MembershipRpcCodec {
                 fromProto(status.getSequencesList()),
                 fromProto(status.getCapabilities()),
                 status.hasConnections() ? OptionalLong.of(status.getConnections()) : OptionalLong.empty(),
-                status.getBelowDiskReserve());
+                status.getBelowDiskReserve(),
+                status.hasLogSpaceBytes() ? OptionalLong.of(status.getLogSpaceBytes()) : OptionalLong.empty());
     }
 
     static List<SpareNodeStatus> fromProto(SpareList spares) {

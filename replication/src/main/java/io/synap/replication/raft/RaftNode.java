@@ -4,7 +4,6 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.replica.ReplicationStorage;
@@ -226,8 +225,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         group.pool().open();
         diskLatencySampler.start(group.scheduler(), monitor::division);
         reconnector.start(group.scheduler(), monitor::division);
-        earlyElection.declineCandidacyWhen(
-                () -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
+        earlyElection.declineCandidacyWhen(() -> diskLatencies().isOwnDiskSlow() || log.isDiskFull());
         earlyElection.start();
     }
 

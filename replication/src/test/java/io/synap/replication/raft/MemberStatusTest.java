@@ -33,7 +33,8 @@ final class MemberStatusTest {
                 ShardSequenceVector.ZERO,
                 capabilities,
                 OptionalLong.empty(),
-                false);
+                false,
+                OptionalLong.empty());
         String text = LegacyRpcCodec.encodeResponse(MemberResponse.newBuilder()
                 .setStatus(MembershipRpcCodec.toProto(memberStatus))
                 .build());

@@ -178,7 +178,8 @@ final class MembershipRpcCodecTest {
                 ShardSequenceVector.parse(SEQUENCES),
                 CAPABILITIES,
                 OptionalLong.empty(),
-                false);
+                false,
+                OptionalLong.empty());
         return MemberResponse.newBuilder()
                 .setStatus(MembershipRpcCodec.toProto(status))
                 .build();

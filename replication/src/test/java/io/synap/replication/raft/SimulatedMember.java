@@ -231,7 +231,8 @@ final class SimulatedMember {
                 log.sequences(),
                 new MemberCapabilities("1", 1, 1, Map.of()),
                 OptionalLong.empty(),
-                false);
+                false,
+                OptionalLong.empty());
     }
 
     /** An entry as Ratis gives it to a member. */

@@ -85,6 +85,21 @@ public final class ServerInternals {
                         ClusterWiring::join));
     }
 
+    /** Starts a server as the program does, but with another file system and Raft library. */
+    public static SynapServer startWith(SynapConfig config, FileStore files, RaftProvider raft) throws IOException {
+        ServerPlatform machine = ServerPlatform.ofMachine();
+        return SynapServer.startQuarantiningDamagedData(
+                LoadedConfig.of(config),
+                new ServerPlatform(
+                        machine.clocks(),
+                        machine.schedulers(),
+                        files,
+                        machine.transports(),
+                        raft,
+                        machine.gridTransports(),
+                        machine.joinStrategy()));
+    }
+
     /** Starts a server that never has a {@link DelayedQuorum}. */
     public static SynapServer startWithClock(SynapConfig config, Clock clock) throws IOException {
         return SynapServer.start(TestEventLoops.applyTo(config), clock);

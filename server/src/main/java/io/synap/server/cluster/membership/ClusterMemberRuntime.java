@@ -3,7 +3,6 @@ package io.synap.server.cluster.membership;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.raft.AppliedIndex;
@@ -128,6 +127,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     /** The last attempt to transfer leadership because of the disk. Confined to the same thread. */
     private CompletableFuture<Void> diskTransfer = CompletableFuture.completedFuture(null);
 
+    /** The outcome of the last disk check; null if the disk was fine. Confined to the same thread. */
+    private @Nullable Reason lastDiskReason;
+
     /** The last attempt to transfer leadership for lack of memory. Confined to the same thread. */
     private CompletableFuture<Void> memoryTransfer = CompletableFuture.completedFuture(null);
 
@@ -233,7 +235,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     private void transferIfDiskIsSlowOrFull(ClusterStatus status) {
-        if (node.role() != ReplicationRole.PRIMARY || status.successors().isEmpty() || !diskTransfer.isDone()) {
+        if (node.role() != ReplicationRole.PRIMARY
+                || status.successors().isEmpty()
+                || !diskTransfer.isDone()
+                || !diskPolicy.isAttemptAllowed()) {
             return;
         }
         // The disk counts as slow if followers with much faster disks could form a quorum.
@@ -241,12 +246,17 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         // The reserve is the free space that history files must leave. It matters only if streams need to write such
         // files.
         boolean isBelowReserve = !historyFiles.hasDiskSpace() && node.history().dependsOnDiskSpace();
-        Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, isBelowReserve);
+        // A client whose writes fit on no member must not keep a slow leader in place.
+        long refusedBytes = isSlow ? 0 : log.takeRefusedBytes();
+        boolean isFull = log.isDiskFull();
+        Reason reason = diskPolicy.nextAttempt(isSlow, isFull || refusedBytes > 0, isBelowReserve);
+        // All members can lack space for a long time, so that the transfer keeps failing. Do not warn each time.
+        boolean isExpectedToFail = reason == Reason.DISK_RESERVE || (reason == Reason.DISK_FULL && lastDiskReason == reason);
+        lastDiskReason = reason;
         if (reason != null) {
-            diskTransfer = transferAsync(transfer.newRequest(reason)).exceptionally(error -> {
-                // Log a low disk reserve only at debug level: all members can be in that state for a long time, so the
-                // transfer keeps failing.
-                LOG.atLevel(reason == Reason.DISK_RESERVE ? Level.DEBUG : Level.WARN)
+            Request request = transfer.newDiskRequest(reason, isFull ? 0 : refusedBytes);
+            diskTransfer = transferAsync(request).exceptionally(error -> {
+                LOG.atLevel(isExpectedToFail ? Level.DEBUG : Level.WARN)
                         .log(
                                 "{} still leads in term {}, although {}: {}",
                                 name(),
@@ -335,6 +345,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     private MemberStatus memberStatus(@Nullable AppliedIndex appliedIndex) {
+        boolean isDiskFull = log.isDiskFull();
         return new MemberStatus(
                 dependencies.clientPorts().get(),
                 dependencies.config().advertisedAddress(),
@@ -346,7 +357,17 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 log.sequences(),
                 dependencies.capabilities().get(),
                 OptionalLong.of(dependencies.connections().getAsLong()),
-                !historyFiles.hasDiskSpace() || log.capacity() != LogCapacity.ENOUGH);
+                !historyFiles.hasDiskSpace() || isDiskFull,
+                isDiskFull ? OptionalLong.of(0) : freeDiskBytes());
+    }
+
+    private OptionalLong freeDiskBytes() {
+        try {
+            return OptionalLong.of(storage().files().freeBytes(storage().directory()));
+        } catch (IOException e) {
+            LOG.debug("the free disk space is not known", e);
+            return OptionalLong.empty();
+        }
     }
 
     @Override

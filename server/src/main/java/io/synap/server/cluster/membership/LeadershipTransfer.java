@@ -38,7 +38,10 @@ import org.slf4j.event.Level;
  * commit, and reloads.
  */
 final class LeadershipTransfer {
-    /** Why the leadership is transferred, which decides what the successor needs. */
+    /**
+     * Why the leadership is transferred, which decides what the successor needs. Except for a drain and a shutdown, it
+     * also needs {@linkplain DiskHandoverPolicy#hasSpaceToLead disk space}.
+     */
     enum Reason {
         /**
          * An operator drains this member. The successor must have enough memory for the data, or about the same limit
@@ -71,6 +74,11 @@ final class LeadershipTransfer {
             this.description = description;
         }
 
+        /** Whether the leader itself has decided on the transfer, and can stay if there is no good successor. */
+        boolean isAutomatic() {
+            return this != DRAIN && this != SHUTDOWN;
+        }
+
         String description() {
             return description;
         }
@@ -81,9 +89,10 @@ final class LeadershipTransfer {
      *
      * @param successor the required successor, or empty for any up-to-date voter
      * @param clientId the client whose connection stays open for the response; 0 for none
+     * @param refusedBytes the size of a write that this member had no disk space for; 0 for none
      * @param deadline the latest time at which the transfer may start; after it, the caller may have timed out
      */
-    record Request(Reason reason, String successor, long clientId, Deadline deadline) {}
+    record Request(Reason reason, String successor, long clientId, long refusedBytes, Deadline deadline) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(5);
@@ -113,11 +122,15 @@ final class LeadershipTransfer {
 
     /** Creates a request whose start timeout begins now. Thread-safe. */
     Request newRequest(Reason reason, String successor, long clientId) {
-        return new Request(reason, successor, clientId, scheduler.deadline(START_TIMEOUT));
+        return new Request(reason, successor, clientId, 0, scheduler.deadline(START_TIMEOUT));
     }
 
     Request newRequest(Reason reason) {
         return newRequest(reason, "", 0);
+    }
+
+    Request newDiskRequest(Reason reason, long refusedBytes) {
+        return new Request(reason, "", 0, refusedBytes, scheduler.deadline(START_TIMEOUT));
     }
 
     /** Returns the number of transfers for this reason that completed without a reload. Thread-safe. */
@@ -141,7 +154,7 @@ final class LeadershipTransfer {
                 Objects.requireNonNull(node.leaderTracker()).sessionClient();
         sessions.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
         long startNanos = scheduler.nanoTime();
-        LOG.atLevel(request.reason() == Reason.DRAIN || request.reason() == Reason.SHUTDOWN ? Level.INFO : Level.WARN)
+        LOG.atLevel(request.reason().isAutomatic() ? Level.WARN : Level.INFO)
                 .log(
                         "{} transfers the leadership of term {} to {}, because {}; its flush latency is {} ms",
                         status.leader(),
@@ -246,6 +259,8 @@ final class LeadershipTransfer {
             MemberStatus response = responses.get(name);
             if (response == null) {
                 rejectionReasons.add(name + " does not answer");
+            } else if (request.reason().isAutomatic() && !hasSpaceToLead(response, request)) {
+                rejectionReasons.add(name + " has no disk space");
             } else if (request.reason() == Reason.DISK_RESERVE
                     && (response.isBelowDiskReserve() || !diskLatencies.isFast(name))) {
                 rejectionReasons.add(name + " is not known to have a fast disk with space");
@@ -261,14 +276,22 @@ final class LeadershipTransfer {
                     + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + MemberCapabilities.MEGABYTES + " of data: "
                     + String.join(", ", rejectionReasons));
         }
-        // Speed matters more than space: a slow disk delays all requests, while a disk below its reserve causes only
-        // some to be refused.
-        List<String> fast = matchingOrAll(suitable, name -> !diskLatencies.isSlow(name));
+        // A full disk is the worst, because it stops its member. A slow disk delays all requests, while a disk below
+        // its
+        // reserve causes only some to be refused.
+        List<String> withSpace =
+                matchingOrAll(suitable, name -> hasSpaceToLead(Objects.requireNonNull(responses.get(name)), request));
+        List<String> fast = matchingOrAll(withSpace, name -> !diskLatencies.isSlow(name));
         return suitable.isEmpty()
                 ? voters
                 : matchingOrAll(
                         fast,
                         name -> !Objects.requireNonNull(responses.get(name)).isBelowDiskReserve());
+    }
+
+    private static boolean hasSpaceToLead(MemberStatus voter, Request request) {
+        return DiskHandoverPolicy.hasSpaceToLead(
+                request.reason(), voter.logSpaceBytes(), voter.isBelowDiskReserve(), request.refusedBytes());
     }
 
     /** The voters that meet a condition, or all if none does. */

@@ -1,8 +1,11 @@
 package io.synap.server.cluster.membership;
 
+import static io.synap.server.cluster.membership.DiskHandoverPolicy.SUCCESSOR_BYTES_MIN;
+import static io.synap.server.cluster.membership.DiskHandoverPolicy.hasSpaceToLead;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.cluster.membership.LeadershipTransfer.Reason;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -21,13 +24,30 @@ class DiskHandoverPolicyTest {
     }
 
     @Test
-    void fullDiskForcesALeadershipTransferAtMostOncePerMinute() {
-        assertThat(policy.nextAttempt(false, true, false)).isEqualTo(Reason.DISK_FULL);
+    void fullDiskTakesPrecedenceOverTheOtherReasons() {
+        assertThat(policy.nextAttempt(true, true, true)).isEqualTo(Reason.DISK_FULL);
 
         nanos.addAndGet(DiskHandoverPolicy.RETRY_NANOS);
-        assertThat(policy.nextAttempt(false, true, false)).isEqualTo(Reason.DISK_RESERVE);
-
-        nanos.addAndGet(DiskHandoverPolicy.FULL_RETRY_NANOS);
         assertThat(policy.nextAttempt(false, true, false)).isEqualTo(Reason.DISK_FULL);
+    }
+
+    @Test
+    void successorNeedsAMarginAndSpaceForTheRefusedWrite() {
+        OptionalLong margin = OptionalLong.of(SUCCESSOR_BYTES_MIN);
+
+        assertThat(hasSpaceToLead(Reason.DISK_FULL, margin, true, 0)).isTrue();
+        assertThat(hasSpaceToLead(Reason.DISK_FULL, margin, false, 1)).isFalse();
+        assertThat(hasSpaceToLead(Reason.SLOW_DISK, OptionalLong.of(SUCCESSOR_BYTES_MIN - 1), false, 0))
+                .isFalse();
+    }
+
+    @Test
+    void earlierVersionReplacesAFullLeaderOnlyIfItIsAboveItsReserve() {
+        assertThat(hasSpaceToLead(Reason.DISK_FULL, OptionalLong.empty(), false, 0))
+                .isTrue();
+        assertThat(hasSpaceToLead(Reason.DISK_FULL, OptionalLong.empty(), true, 0))
+                .isFalse();
+        assertThat(hasSpaceToLead(Reason.SLOW_DISK, OptionalLong.empty(), true, 0))
+                .isTrue();
     }
 }
