@@ -5,6 +5,7 @@ import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalRetentionHolds;
 import io.synap.replication.log.WalTailer;
 import io.synap.replication.log.WalTrimmedException;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -35,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * <p>The log is read from its files, so a slow replica costs no memory, and never delays a client. Sending pauses while
  * the connection's buffer is full, the bandwidth limit is reached, or too many batches are unacknowledged.
  *
- * <p>A retention hold keeps the segments that the replica has not synced, up to a size limit. If needed segments are
+ * <p>A retention hold keeps the segments that the replica has not synced, up to a size limit. From a snapshot until the
+ * replica has caught up, the hold is {@linkplain WalRetentionHolds#extend extended} beyond that limit. If needed segments are
  * deleted or damaged, the connection ends, and the replica's next connection gets a full sync.
  */
 public final class ReplicationSender implements Closeable {
@@ -52,6 +54,10 @@ public final class ReplicationSender implements Closeable {
 
     private static final int FRAME_BYTES = 64 << 10;
     private static final int FRAMES_PER_STEP = 16;
+
+    /** A replica has caught up when it lacks at most this much of the log: half of the smallest backlog limit. */
+    private static final long CAUGHT_UP_BYTES_MAX = 32 << 20;
+
     private static final long HEARTBEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /**
      * The minimum time between two announcements of the log's end, unless a client waits for one. A replica applies
@@ -78,6 +84,9 @@ public final class ReplicationSender implements Closeable {
     private @Nullable WalTailer tailer;
     /** Whether the tailer is at a record that is not completely sent. */
     private boolean hasPendingRecord;
+
+    /** Whether the replica has come with an extended hold, and has not caught up yet. */
+    private boolean isCatchingUp;
 
     private long recordBytesSent;
     /** The number of operations that were sent completely. */
@@ -207,7 +216,7 @@ public final class ReplicationSender implements Closeable {
         reject(
                 /* isPermanent= */ true,
                 "the replica is too slow, and the log that it needs was deleted; it receives a copy later. If this"
-                        + " happens again, raise replication.log_bytes_max on the primary");
+                        + " happens again, free disk space or raise replication.log_bytes_max on the primary");
         return 0;
     }
 
@@ -294,6 +303,7 @@ public final class ReplicationSender implements Closeable {
             storage.log()
                     .retentionHolds()
                     .hold(hello.name(), logTailer.startPosition().segment());
+            isCatchingUp = storage.log().retentionHolds().isExtended(hello.name());
             sendWelcome(hello, null, commonOrZero);
             progress.setStage(ReplicaStatus.Stage.STREAMING);
             tailer = logTailer;
@@ -356,6 +366,10 @@ public final class ReplicationSender implements Closeable {
         long syncedSegment = progress.syncedEnd().segment();
         if (syncedSegment != previousSegment) {
             storage.log().retentionHolds().hold(progress.name, syncedSegment);
+        }
+        if (isCatchingUp) {
+            storage.log().retentionHolds().extend(progress.name, WalRetentionHolds.RENEWED_EXTENSION);
+            isCatchingUp = storage.log().bytesAfter(progress.syncedEnd()) > CAUGHT_UP_BYTES_MAX;
         }
         replicas.notifyAckListeners();
     }

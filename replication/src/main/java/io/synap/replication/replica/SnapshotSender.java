@@ -8,6 +8,7 @@ import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,9 @@ final class SnapshotSender implements Closeable {
      * An existing snapshot is recent enough if the log after it is at most this size, or at most the snapshot's size.
      */
     private static final long SHORT_LOG_BYTES = 64 << 20;
+
+    /** How long the hold stays extended after the last bytes. The replica is disconnected while it loads the snapshot. */
+    private static final Duration LOAD_TIME_MAX = Duration.ofHours(1);
 
     private final ReplicationStorage storage;
     private final String replica;
@@ -79,6 +83,7 @@ final class SnapshotSender implements Closeable {
         storage.log()
                 .retentionHolds()
                 .hold(replica, storage.log().segmentsFrom(info.sequences()).getFirst());
+        extendHold();
         if (!storage.log().oldestSequences().isWithin(info.sequences())
                 || !storage.files().exists(info.path(storage.directory()))) {
             return false;
@@ -89,6 +94,10 @@ final class SnapshotSender implements Closeable {
         LOG.info("replica {} receives snapshot {}, {} bytes", replica, info.number(), info.bytes());
         onChosen.accept(info);
         return true;
+    }
+
+    private void extendHold() {
+        storage.log().retentionHolds().extend(replica, LOAD_TIME_MAX);
     }
 
     /** Whether the log after the snapshot was deleted, so that the replica could not continue from it. */
@@ -124,6 +133,7 @@ final class SnapshotSender implements Closeable {
                     "the snapshot ends before its size");
         }
         sentBytes += length;
+        extendHold();
         return RawMemory.toArray(buffer.address(), length);
     }
 

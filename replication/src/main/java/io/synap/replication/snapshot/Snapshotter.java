@@ -155,6 +155,7 @@ public final class Snapshotter implements AutoCloseable {
     public void start() {
         log.onSynced(position -> logBarrier.wake());
         log.onFailure(failure -> logBarrier.wake());
+        log.retentionHolds().setSpareDiskBytes(historyFiles::spareDiskBytes);
         if (!log.isStepped()) {
             thread.start();
         }

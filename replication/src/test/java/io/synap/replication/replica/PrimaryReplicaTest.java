@@ -450,7 +450,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void primaryRetainsWalForSlowFullSyncOnlyUpToConfiguredByteLimit() throws IOException {
+    void primaryRetainsWalForSlowFullSyncBeyondTheByteLimitOnlyWhileItsDiskHasSpace() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(19)) {
             for (int i = 0; i < 60; i++) {
                 pair.primary.set(1, "large" + i, new byte[5_000]);
@@ -473,10 +473,30 @@ class PrimaryReplicaTest {
 
             pair.primary.log().retentionHolds().setBytesMax(1_000);
             writeSnapshots(pair);
+            assertThat(pair.primary.log().oldestSequences().isWithin(needed)).isTrue();
+
+            pair.primary.persistence().historyFiles().setOptions(new HistoryFileStoreOptions(0, Long.MAX_VALUE));
+            writeSnapshots(pair);
             pair.runUntil(() -> pair.follower.status().problem().contains("replication.log_bytes_max"));
 
             pair.rate = 0;
             pair.runUntil(() -> pair.shown && pair.isSame());
+        }
+    }
+
+    @Test
+    void replicaThatLoadsItsSnapshotWhileMoreThanTheByteLimitIsWrittenNeedsOneFullSync() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(22)) {
+            pair.primary.log().retentionHolds().setBytesMax(1_000);
+            writeSnapshots(pair);
+            TestNode beforeFullSync = pair.replica;
+            pair.runUntil(() -> pair.copies == 1 && !pair.replica.equals(beforeFullSync));
+            pair.cut();
+
+            writeSnapshots(pair);
+
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            assertThat(pair.copies).isEqualTo(1);
         }
     }
 

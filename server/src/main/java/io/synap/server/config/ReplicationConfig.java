@@ -46,7 +46,7 @@ public record ReplicationConfig(
                 range = "64mb..10tb",
                 live = true,
                 about = "Maximum write-ahead log retained for lagging replicas; beyond it they need a full "
-                        + "resynchronization.")
+                        + "resynchronization. A full sync or shard migration in progress can retain more.")
         long logBytesMax) {
     /** Whether only programs on the same machine can reach the port for replicas. */
     public boolean isLoopback() {

@@ -26,6 +26,7 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.CutoverGate;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -65,6 +66,9 @@ final class MigrationSource {
 
     private static final int ROUNDS_MAX = 20;
     private static final long LOG_WAIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Longer than any attempt, which releases its hold when it ends. */
+    private static final Duration HOLD_EXTENSION = Duration.ofDays(7);
 
     /** The estimated heap size of one stream. The next constants are those of other objects. */
     private static final long ROOM_HEAP_BYTES = 400;
@@ -245,14 +249,15 @@ final class MigrationSource {
     }
 
     /**
-     * Sends the image and the log while clients use the shard, and then performs the cutover. A retention hold keeps
-     * the log segments meanwhile.
+     * Sends the image and the log while clients use the shard, and then performs the cutover. An extended retention hold
+     * keeps the log segments meanwhile.
      */
     private void copyLiveShardAndCutOver(ShardPlacement initialPlacement, ShardPlacement leaving)
             throws IOException, InterruptedException {
         String holdName = "move of shard " + shardIndex;
         try (WalTailer tailer = log.openTailer(node.resumableSequences())) {
             log.retentionHolds().hold(holdName, tailer.startPosition().segment());
+            log.retentionHolds().extend(holdName, HOLD_EXTENSION);
             sendImageAndHistoryFiles();
             sendAndLoad(MigrationTarget.THEN_LOAD);
             catchUp(tailer);

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -107,6 +108,32 @@ final class MigrationSourceTest {
         }
 
         assertThat(groups.node(2).engine().shard(shard).isServed()).isTrue();
+    }
+
+    @Test
+    void migrationKeepsTheLogThatItNeedsBeyondTheBacklogLimit() {
+        TestServer source = groups.member(1);
+        source.log().retentionHolds().setBytesMax(1);
+        AtomicInteger chunks = new AtomicInteger();
+        AtomicInteger attempts = new AtomicInteger();
+        MigrationProbe target = new MigrationProbe(groups.member(2));
+        target.intercept(MigrationRpcs.BEGIN_SHARD.name(), real -> request -> {
+            attempts.incrementAndGet();
+            return real.handle(request);
+        });
+        target.beforePiece(() -> {
+            boolean isImage = chunks.getAndIncrement() == 0;
+            for (int i = 0; isImage && i < 4; i++) {
+                source.log().requestSegmentRoll();
+                groups.call(1, "INCR", "moved");
+                new MigrationProbe(source).snapshotTwice();
+            }
+        });
+
+        groups.move("moved", 2);
+
+        assertThat(attempts).hasValue(1);
+        assertThat(groups.call(2, "INCR", "moved")).isEqualTo(5L);
     }
 
     private void raiseLevel(int level) {
