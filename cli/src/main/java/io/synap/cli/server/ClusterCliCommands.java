@@ -84,6 +84,9 @@ public final class ClusterCliCommands {
             run.output()
                     .note("the feature level is " + status.get("feature_level").integer());
             for (Value member : members) {
+                if (isInFullSync(member)) {
+                    run.output().note(member.get("name").text() + " is in a full sync" + describeStage(member));
+                }
                 Value limits = member.get("other_limits");
                 for (Value limit : limits.isNull() ? List.<Value>of() : limits.elements()) {
                     run.output()
@@ -97,7 +100,8 @@ public final class ClusterCliCommands {
             long voters = members.stream()
                     .filter(each -> !each.get("role").text().equals("spare"))
                     .count();
-            if (voters % 2 == 0) {
+            // A server in a full sync may be about to become a voter.
+            if (voters % 2 == 0 && members.stream().noneMatch(ClusterCliCommands::isInFullSync)) {
                 run.output()
                         .note("an even number of members survives no more failures than one member less; add or"
                                 + " remove one");
@@ -106,5 +110,30 @@ public final class ClusterCliCommands {
         boolean isHealthy = hasLeader
                 && members.stream().allMatch(each -> each.get("answers").flag());
         return isHealthy ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+
+    /** Earlier versions report no progress, but list such a server as a spare that answers and has no known lag. */
+    private static boolean isInFullSync(Value member) {
+        return !member.get("full_sync").isNull()
+                || (member.get("role").text().equals("spare")
+                        && member.get("answers").flag()
+                        && member.get("behind").isNull());
+    }
+
+    private static String describeStage(Value member) {
+        Value progress = member.get("full_sync");
+        if (progress.isNull()) {
+            return "";
+        }
+        if (!progress.get("copy_bytes").isNull()) {
+            long totalBytes = progress.get("copy_bytes").integer();
+            return ", and has copied " + 100 * progress.get("copied_bytes").integer() / totalBytes + " % of "
+                    + Math.ceilDiv(totalBytes, 1 << 20) + " MB";
+        }
+        return switch (progress.get("stage").text()) {
+            case "copying" -> ", and waits for its copy";
+            case "loading" -> ", and loads its data";
+            default -> ", and applies the latest writes";
+        };
     }
 }

@@ -74,6 +74,12 @@ public final class CommittedEntryApplier implements Closeable {
         lastEntrySequences = lastSequences;
     }
 
+    /** Sets the sequences that the local log contains. Call this before the first {@link #accept}. */
+    void restoreSequences(ShardSequenceVector logged) {
+        System.arraycopy(logged.toArray(), 0, loggedSequences, 0, loggedSequences.length);
+        sequences = logged;
+    }
+
     void onDigest(Consumer<ShardDigest> listener) {
         digestListener = listener;
     }

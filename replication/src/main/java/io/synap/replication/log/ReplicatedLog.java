@@ -393,6 +393,14 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         applier.continueAfter(executedInTerm, lastNumber, lastSequences);
     }
 
+    /**
+     * Sets the sequences of the local log, after it has received committed operations from another member's write-ahead log. Call
+     * this before the first {@link #applyCommitted}.
+     */
+    public void restoreSequences(ShardSequenceVector logged) {
+        applier.restoreSequences(logged);
+    }
+
     /** The sequences after the last entry; null if they are not known. After a start the log can contain more. */
     public @Nullable ShardSequenceVector lastEntrySequences() {
         return applier.lastEntrySequences();

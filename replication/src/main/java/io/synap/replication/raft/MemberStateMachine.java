@@ -200,10 +200,11 @@ final class MemberStateMachine {
 
     /** Whether the data is not known to be that of this cluster, so that the server must not accept its entries. */
     boolean needsFullSync(String clusterId) throws IOException {
-        return isIn(State.EMPTY) || (isIn(State.SYNCED) && !isSyncedWith(clusterId));
+        return isIn(State.EMPTY) || (isIn(State.SYNCED) && !isSyncedWith(files, directory, clusterId));
     }
 
-    private boolean isSyncedWith(String clusterId) throws IOException {
+    /** Whether {@link #markSynced} has recorded this cluster. */
+    static boolean isSyncedWith(FileStore files, Path directory, String clusterId) throws IOException {
         Path marker = directory.resolve(SYNCED_WITH);
         try {
             return files.exists(marker)

@@ -294,11 +294,14 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         }
     }
 
-    /** Records the heartbeats of spares, and returns all known spares. */
+    /** Records the heartbeats of spares, and returns all known spares and the voters that are in a full sync. */
     SpareList recordHeartbeatsAndListSpares(SpareList heartbeats) {
         long now = group.scheduler().nanoTime();
-        MembershipRpcCodec.fromProto(heartbeats).forEach(spare -> spares.onHeartbeat(spare, now));
-        group.members().forEach(member -> spares.remove(member.name()));
+        MembershipRpcCodec.fromProto(heartbeats).forEach(spare -> {
+            spares.onHeartbeat(spare, now);
+            spare.fullSync().ifPresent(roleListener::onFullSyncProgress);
+        });
+        group.members().forEach(member -> spares.removeVoter(member.name(), now));
         return MembershipRpcCodec.toProto(spares.all(now));
     }
 

@@ -7,6 +7,7 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.v1.MembershipProtos.AppliedIndexProto;
 import io.synap.replication.raft.v1.MembershipProtos.ClusterTimeProto;
 import io.synap.replication.raft.v1.MembershipProtos.Empty;
+import io.synap.replication.raft.v1.MembershipProtos.FullSyncProgressProto;
 import io.synap.replication.raft.v1.MembershipProtos.MemberCapabilitiesProto;
 import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
@@ -17,6 +18,7 @@ import io.synap.replication.replica.ClientPorts;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -125,14 +127,30 @@ final class MembershipRpcCodec {
     static SpareList toProto(List<SpareNodeStatus> spares) {
         SpareList.Builder proto = SpareList.newBuilder();
         for (SpareNodeStatus spare : spares) {
-            proto.addSpares(SpareStatusProto.newBuilder()
+            SpareStatusProto.Builder status = SpareStatusProto.newBuilder()
                     .setName(spare.member().name())
                     .setAddress(spare.member().address())
                     .setReachable(spare.reachable())
                     .setLag(spare.lag())
-                    .setCapabilities(toProto(spare.capabilities())));
+                    .setCapabilities(toProto(spare.capabilities()));
+            spare.fullSync().ifPresent(progress -> status.setFullSync(toProto(progress)));
+            proto.addSpares(status);
         }
         return proto.build();
+    }
+
+    private static FullSyncProgressProto toProto(FullSyncProgress progress) {
+        return FullSyncProgressProto.newBuilder()
+                .setStage(
+                        switch (progress.stage()) {
+                            case COPYING -> FullSyncProgressProto.Stage.COPYING;
+                            case LOADING -> FullSyncProgressProto.Stage.LOADING;
+                            case CATCHING_UP -> FullSyncProgressProto.Stage.CATCHING_UP;
+                        })
+                .setCopiedBytes(progress.copiedBytes())
+                .setCopyBytes(progress.copyBytes())
+                .setReplicaName(progress.replicaName())
+                .build();
     }
 
     private static MemberCapabilitiesProto toProto(MemberCapabilities capabilities) {
@@ -180,8 +198,18 @@ final class MembershipRpcCodec {
                         new ClusterMember(spare.getName(), spare.getAddress()),
                         spare.getReachable(),
                         spare.getLag(),
-                        fromProto(spare.getCapabilities())))
+                        fromProto(spare.getCapabilities()),
+                        spare.hasFullSync() ? Optional.of(fromProto(spare.getFullSync())) : Optional.empty()))
                 .toList();
+    }
+
+    private static FullSyncProgress fromProto(FullSyncProgressProto proto) {
+        FullSyncProgress.Stage stage = switch (proto.getStage()) {
+            case COPYING -> FullSyncProgress.Stage.COPYING;
+            case LOADING -> FullSyncProgress.Stage.LOADING;
+            case CATCHING_UP, UNRECOGNIZED -> FullSyncProgress.Stage.CATCHING_UP;
+        };
+        return new FullSyncProgress(stage, proto.getCopiedBytes(), proto.getCopyBytes(), proto.getReplicaName());
     }
 
     private static AppliedIndex fromProto(AppliedIndexProto proto) {

@@ -326,7 +326,7 @@ public final class RaftGroupClient {
         return new RaftGroupClient(members, tls, scheduler, provider, clientFactory, tlsFailures);
     }
 
-    /** Fetches the spares that send heartbeats to this leader. */
+    /** Fetches the spares, and the voters in a full sync, that send heartbeats to this leader. */
     public List<SpareNodeStatus> fetchSpares(String leader) throws IOException {
         return MembershipRpcCodec.fromProto(
                 call(leader, MembershipRpcCodec.sparesRequest(List.of())).getSpares());

@@ -13,8 +13,8 @@ import org.apache.ratis.protocol.RaftPeer;
  */
 final class RaftLogRetention {
     /**
-     * The time that a server has to load a full sync and join. It is not yet a member, but needs the entries that
-     * arrive meanwhile, or it would need another full sync at once.
+     * The time that a server has to join after its full sync. It is not yet a member, but needs the entries that arrive
+     * while its Raft node starts, or it would need another full sync at once.
      */
     static final Duration FULL_SYNC_GRACE = Duration.ofHours(1);
 

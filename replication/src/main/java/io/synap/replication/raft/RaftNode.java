@@ -390,6 +390,39 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         raftStorage.storeConfiguration(id, entry);
     }
 
+    /** Whether a directory has this cluster's Raft log, or else the data of a full sync from this cluster. */
+    public static boolean isSyncedWithCluster(ReplicationStorage storage, RaftGroupClient group) throws IOException {
+        return raftStorage(storage, group).clusterId() == null
+                ? MemberStateMachine.isSyncedWith(storage.files(), storage.directory(), group.clusterIdText())
+                : hasRaftLog(storage, group);
+    }
+
+    /**
+     * Stores a later applied index in a directory that has completed a full sync, and has received more operations since. Does
+     * nothing if the index is not later, or if the server was removed meanwhile, which its Raft node must find out.
+     *
+     * @param appliedIndex an entry that the data contains
+     */
+    public static void advanceAppliedIndex(
+            ReplicationStorage storage,
+            RaftGroupClient group,
+            String self,
+            AppliedIndex appliedIndex,
+            ClusterStatus status)
+            throws IOException {
+        AppliedIndex stored = AppliedIndex.read(storage.files(), storage.directory());
+        if (stored == null
+                || stored.index() >= appliedIndex.index()
+                || !isSyncedWithCluster(storage, group)
+                || (hasRaftLog(storage, group) && status.member(self).isEmpty())) {
+            return;
+        }
+        // The stored applied index must cover only data that is on disk.
+        storage.log().awaitSynced(storage.log().appended());
+        installConfiguration(storage, group, self, appliedIndex, status);
+        appliedIndex.write(storage.files(), storage.directory());
+    }
+
     private static RaftProvider.Storage raftStorage(ReplicationStorage storage, RaftGroupClient group) {
         return group.provider().storage(storage.files(), storage.directory());
     }

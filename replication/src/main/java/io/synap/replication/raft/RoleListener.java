@@ -30,6 +30,9 @@ public interface RoleListener {
     /** Called when this member needs a full sync from the given member. */
     void onFullSyncNeeded(String member);
 
+    /** Called on the leader for each heartbeat of a server that is in a full sync. */
+    default void onFullSyncProgress(FullSyncProgress progress) {}
+
     /**
      * Called when another member's data differs from the leader's after an entry.
      *

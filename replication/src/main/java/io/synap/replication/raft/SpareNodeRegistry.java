@@ -33,13 +33,20 @@ final class SpareNodeRegistry {
         return heartbeats.values().stream()
                 .map(heartbeat -> nanos - heartbeat.nanos > SILENT_NANOS_MAX
                         ? new SpareNodeStatus(
-                                heartbeat.spare.member(), /* reachable= */ false, -1, heartbeat.spare.capabilities())
+                                heartbeat.spare.member(),
+                                /* reachable= */ false,
+                                -1,
+                                heartbeat.spare.capabilities(),
+                                heartbeat.spare.fullSync())
                         : heartbeat.spare)
                 .toList();
     }
 
-    /** Removes a spare that has become a voter. */
-    synchronized void remove(String name) {
-        heartbeats.remove(name);
+    /** Removes the entry of a voter, unless it is still reporting a full sync. */
+    synchronized void removeVoter(String name, long nanos) {
+        SpareHeartbeat last = heartbeats.get(name);
+        if (last != null && (last.spare.fullSync().isEmpty() || nanos - last.nanos > SILENT_NANOS_MAX)) {
+            heartbeats.remove(name);
+        }
     }
 }

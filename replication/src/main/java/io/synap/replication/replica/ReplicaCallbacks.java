@@ -17,6 +17,11 @@ public interface ReplicaCallbacks {
     /** Called when the primary has accepted this server. The ports are the primary's client ports. */
     void onAccepted(ClientPorts ports);
 
+    /** Whether the data may be replaced. If not, the connection ends when the primary cannot continue it from its log. */
+    default boolean acceptsFullSync() {
+        return true;
+    }
+
     /** Called when a full sync starts. The data is being replaced, and must no longer be served. */
     void onFullSyncStarted();
 

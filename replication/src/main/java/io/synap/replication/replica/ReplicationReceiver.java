@@ -283,6 +283,7 @@ public final class ReplicationReceiver implements Closeable {
             case ReplicationMessage.HistoryFilesOffered(byte[] proof)
             when historyFileReceiver == null && welcome == null -> {
                 handshake.checkProof(proof);
+                ensureFullSyncAccepted();
                 storage.fullSyncHold().acquire();
                 historyFileReceiver = new HistoryFileReceiver(storage, primaryChannel);
                 historyFileReceiver.startRound();
@@ -302,6 +303,12 @@ public final class ReplicationReceiver implements Closeable {
             }
             case ReplicationMessage.SyncRequest() -> storage.log().requestSync();
             default -> throw new IOException("it has sent an unexpected message");
+        }
+    }
+
+    private void ensureFullSyncAccepted() throws IOException {
+        if (!callbacks.acceptsFullSync()) {
+            throw new IOException("its log does not have the operations that this server lacks");
         }
     }
 
@@ -333,6 +340,7 @@ public final class ReplicationReceiver implements Closeable {
         callbacks.onAccepted(accepted.clientPorts());
         // A snapshot in the manifest announces a full sync.
         if (!accepted.manifest().snapshots().isEmpty()) {
+            ensureFullSyncAccepted();
             SnapshotInfo info = accepted.manifest().snapshots().getFirst();
             LOG.info("receiving a full sync of {} bytes from {}", info.bytes(), primary);
             storage.ensureSpace("a copy", info.bytes());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +48,26 @@ final class SpareNodeRegistryTest {
         assertThat(spares.all(at(1))).containsExactly(spare("a@host:1"));
         spares.onHeartbeat(spare("a@host:2"), at(4));
         assertThat(spares.all(at(4))).containsExactly(spare("a@host:2"));
+    }
+
+    @Test
+    void voterIsListedOnlyWhileItReportsAFullSync() {
+        SpareNodeStatus spare = spare("a@host:1");
+        SpareNodeStatus copying = new SpareNodeStatus(
+                spare.member(),
+                true,
+                -1,
+                spare.capabilities(),
+                Optional.of(new FullSyncProgress(FullSyncProgress.Stage.COPYING, 1, 2, "host:3")));
+        MembershipRpcCodec.fromProto(MembershipRpcCodec.toProto(List.of(copying, spare("b@host:2"))))
+                .forEach(heartbeat -> spares.onHeartbeat(heartbeat, at(0)));
+
+        spares.removeVoter("a", at(3));
+        spares.removeVoter("b", at(3));
+        assertThat(spares.all(at(3))).containsExactly(copying);
+
+        spares.removeVoter("a", at(4));
+        assertThat(spares.all(at(4))).isEmpty();
     }
 
     @Test

@@ -13,7 +13,9 @@ import io.synap.server.cluster.discovery.DiscoveryMaintenance;
 import io.synap.server.cluster.forwarding.MemberLinkMetrics;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.membership.ClusterMetrics;
+import io.synap.server.cluster.membership.LoadingHeartbeat;
 import io.synap.server.cluster.membership.MemberFullSync;
+import io.synap.server.cluster.membership.PostLoadCatchUp;
 import io.synap.server.cluster.rebalance.RebalanceCoordinator;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.cluster.sharding.ShardGroupAdmin;
@@ -177,6 +179,48 @@ public final class ClusterWiring {
         replication.startRepair(group, config.cluster().node());
         telemetry.add(new ClusterMetrics(membership, storage.node()));
         return membership;
+    }
+
+    /**
+     * Tells the leader that a closed server loads its data, if its restart is a step of a full sync. The heartbeats end when the
+     * scheduler is closed.
+     */
+    static void reportLoadingIfInFullSync(
+            SynapConfig config,
+            ServerPlatform platform,
+            ClusterScheduler scheduler,
+            NodeStorage closed,
+            ReplicationService replication)
+            throws IOException {
+        boolean isInFullSync =
+                closed.replicatedLog() == null || !closed.replicaOfState().isPrimary();
+        RaftGroupClient group = isInFullSync ? group(config, platform, scheduler) : null;
+        if (group != null) {
+            LoadingHeartbeat.start(
+                    group,
+                    config.cluster().node(),
+                    capabilities(closed.node(), limitSettings(config)),
+                    replication.replicaName());
+        }
+    }
+
+    /** Fetches what the cluster has written while this server loaded the data of its full sync. Does nothing on a spare. */
+    static void catchUpAfterLoad(
+            SynapConfig config, ServerPlatform platform, NodeStorage storage, ReplicationService replication)
+            throws IOException {
+        ReplicatedLog log = storage.replicatedLog();
+        RaftGroupClient group =
+                log == null ? null : group(config, platform, storage.node().scheduler());
+        if (log != null && group != null) {
+            new PostLoadCatchUp(
+                            group,
+                            config.cluster().node(),
+                            storage.node(),
+                            Objects.requireNonNull(storage.storage()),
+                            log,
+                            replication)
+                    .run();
+        }
     }
 
     /** Starts the background maintenance of node discovery, if a grid is configured. */

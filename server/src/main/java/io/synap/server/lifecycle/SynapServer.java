@@ -63,7 +63,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Load the TLS certificate, start the grid if it is configured, and recover the data.
  *   <li>Start the event loops, the accounts, access control and the metrics.
  *   <li>Open the RESP port, the HTTP port, and then replication.
- *   <li>Join the cluster, if one is configured.
+ *   <li>Join the cluster, if one is configured. After a full sync, first fetch what it has written meanwhile.
  * </ol>
  *
  * <p>If a step fails, the components that have started are closed. {@link #close} stops them in roughly the reverse
@@ -188,8 +188,14 @@ public final class SynapServer {
 
     /** Starts the server. A member or replica with damaged data quarantines it, and starts again for a full sync. */
     static SynapServer startQuarantiningDamagedData(LoadedConfig loaded, ServerPlatform platform) throws IOException {
+        return startQuarantiningDamagedData(loaded, platform, /* followsFullSync= */ false);
+    }
+
+    /** @param followsFullSync whether the previous instance in this process was a member in a full sync, or a spare */
+    private static SynapServer startQuarantiningDamagedData(
+            LoadedConfig loaded, ServerPlatform platform, boolean followsFullSync) throws IOException {
         try {
-            return start(loaded, List.of(), TracingWiring.start(System.getenv()), platform);
+            return start(loaded, List.of(), TracingWiring.start(System.getenv()), platform, followsFullSync);
         } catch (IOException | CompletionException e) {
             if (!ClusterWiring.quarantineDamagedData(loaded.config(), e, platform)
                     && !ReplicationWiring.quarantineDamagedData(loaded.config(), e, platform)) {
@@ -207,6 +213,16 @@ public final class SynapServer {
     static SynapServer start(
             LoadedConfig loaded, List<AccessControl.Rule> rules, TracingWiring tracing, ServerPlatform platform)
             throws IOException {
+        return start(loaded, rules, tracing, platform, /* followsFullSync= */ false);
+    }
+
+    private static SynapServer start(
+            LoadedConfig loaded,
+            List<AccessControl.Rule> rules,
+            TracingWiring tracing,
+            ServerPlatform platform,
+            boolean followsFullSync)
+            throws IOException {
         SynapServer server;
         try {
             server = create(loaded, tracing, platform);
@@ -215,7 +231,7 @@ public final class SynapServer {
             throw e;
         }
         try {
-            server.startComponents(rules);
+            server.startComponents(rules, followsFullSync);
             return server;
         } catch (Throwable e) {
             server.close();
@@ -256,7 +272,7 @@ public final class SynapServer {
         var _ = PerformanceWiring.dsn(config.performance(), System.getenv());
     }
 
-    private void startComponents(List<AccessControl.Rule> rules) throws IOException {
+    private void startComponents(List<AccessControl.Rule> rules, boolean followsFullSync) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("the start was interrupted");
         }
@@ -312,6 +328,9 @@ public final class SynapServer {
         }
         // Replication starts after the client ports are open, because it announces them to replicas.
         replicationService.start();
+        if (followsFullSync) {
+            ClusterWiring.catchUpAfterLoad(config, platform, storage, replicationService);
+        }
         if (group != null) {
             joinCluster(group, replicationService, authenticator, auditLog, settings, respServices);
         }
@@ -438,7 +457,11 @@ public final class SynapServer {
                 "replication.port",
                 Objects.requireNonNull(replication).port()));
         boundPorts.values().removeIf(port -> port == 0);
-        return startQuarantiningDamagedData(liveSettings.localConfigWith(boundPorts), platform);
+        boolean followsFullSync = config.cluster().enabled() && storage.replicatedLog() == null;
+        try (ClusterScheduler heartbeats = platform.schedulers().get()) {
+            ClusterWiring.reportLoadingIfInFullSync(config, platform, heartbeats, storage, replication);
+            return startQuarantiningDamagedData(liveSettings.localConfigWith(boundPorts), platform, followsFullSync);
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.FullSyncProgress;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
@@ -95,9 +96,13 @@ public final class ClusterAdmin {
      *
      * @param capabilities the capabilities of the members and spares that responded, by name
      * @param responses the status of each member that responded, by name
+     * @param fullSyncs the progress of the members and spares that are in a full sync, by name
      */
     public record Overview(
-            ClusterStatus status, Map<String, MemberCapabilities> capabilities, Map<String, MemberStatus> responses) {
+            ClusterStatus status,
+            Map<String, MemberCapabilities> capabilities,
+            Map<String, MemberStatus> responses,
+            Map<String, FullSyncProgress> fullSyncs) {
         /** Returns the highest feature level (cluster-wide format version) that any member reports as active. */
         public int featureLevel() {
             return capabilities.values().stream()
@@ -129,21 +134,30 @@ public final class ClusterAdmin {
             Map<String, MemberStatus> responses = MemberCapabilitiesCache.fetchStatuses(groupClient, reachable);
             Map<String, MemberCapabilities> capabilities = new HashMap<>();
             responses.forEach((name, response) -> capabilities.put(name, response.capabilities()));
-            List<SpareNodeStatus> spares = fetchSpares(groupClient, status);
+            List<SpareNodeStatus> heartbeats = fetchHeartbeats(groupClient, status);
+            Map<String, FullSyncProgress> fullSyncs = new HashMap<>();
+            heartbeats.forEach(each -> each.fullSync()
+                    .ifPresent(progress -> fullSyncs.put(each.member().name(), progress)));
+            // A member that responds has finished its full sync since its last heartbeat.
+            fullSyncs.keySet().removeAll(responses.keySet());
+            List<SpareNodeStatus> spares = heartbeats.stream()
+                    .filter(each -> status.member(each.member().name()).isEmpty())
+                    .toList();
             spares.forEach(spare -> capabilities.put(spare.member().name(), spare.capabilities()));
-            return new Overview(status.withSpares(spares), capabilities, responses);
+            return new Overview(status.withSpares(spares), capabilities, responses, fullSyncs);
         });
     }
 
-    /** Fetches the spares from the leader, which alone tracks them. Returns none if the leader is unreachable. */
-    private static List<SpareNodeStatus> fetchSpares(RaftGroupClient groupClient, ClusterStatus status) {
+    /**
+     * Fetches the spares, and the voters in a full sync, from the leader, which alone tracks them. Returns none if the leader is
+     * unreachable.
+     */
+    private static List<SpareNodeStatus> fetchHeartbeats(RaftGroupClient groupClient, ClusterStatus status) {
         try {
             if (status.member(status.leader())
                     .filter(ClusterStatus.MemberProgress::reachable)
                     .isPresent()) {
-                return groupClient.fetchSpares(status.leader()).stream()
-                        .filter(spare -> status.member(spare.member().name()).isEmpty())
-                        .toList();
+                return groupClient.fetchSpares(status.leader());
             }
         } catch (IOException e) {
             LOG.debug("{} does not answer", status.leader(), e);
@@ -303,7 +317,9 @@ public final class ClusterAdmin {
     }
 
     private boolean isSpare(ClusterStatus status, String name) {
-        return status.withSpares(fetchSpares(raftClient, status)).member(name).isPresent();
+        return status.withSpares(fetchHeartbeats(raftClient, status))
+                .member(name)
+                .isPresent();
     }
 
     private void requireMember(ClusterStatus status, String name) {

@@ -5,9 +5,11 @@ import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.WalRecordBuilder;
+import io.synap.replication.log.WalRetentionHolds;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.FullSyncProgress;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberDiskLatencies;
 import io.synap.replication.raft.MemberStatus;
@@ -251,7 +253,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         boolean isFull = log.isDiskFull();
         Reason reason = diskPolicy.nextAttempt(isSlow, isFull || refusedBytes > 0, isBelowReserve);
         // All members can lack space for a long time, so that the transfer keeps failing. Do not warn each time.
-        boolean isExpectedToFail = reason == Reason.DISK_RESERVE || (reason == Reason.DISK_FULL && lastDiskReason == reason);
+        boolean isExpectedToFail =
+                reason == Reason.DISK_RESERVE || (reason == Reason.DISK_FULL && lastDiskReason == reason);
         lastDiskReason = reason;
         if (reason != null) {
             Request request = transfer.newDiskRequest(reason, isFull ? 0 : refusedBytes);
@@ -612,6 +615,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         @Override
         public void onFullSyncNeeded(String member) {
             roleChangeExecutor.execute(() -> restartIntoFullSync(member, /* diverged= */ false));
+        }
+
+        @Override
+        public void onFullSyncProgress(FullSyncProgress progress) {
+            log.localLog().retentionHolds().extendAtLeast(progress.replicaName(), WalRetentionHolds.RENEWED_EXTENSION);
         }
 
         @Override

@@ -6,12 +6,15 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.FullSyncProgress;
+import io.synap.replication.raft.FullSyncProgress.Stage;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.RaftNode;
 import io.synap.replication.raft.VoterPromotion;
 import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.replica.PrimaryStatus;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.scheduler.Deadline;
@@ -24,6 +27,7 @@ import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,8 +38,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Meanwhile the server runs without Raft, as an ordinary replica of one member, its source. This class polls a
  * member's status as the catch-up target: an applied Raft index and the matching shard sequences (per-shard operation
- * counts). When the local data has reached those sequences, the server restarts as a voter at that index. If the group
- * needs no further voter, the server stays a spare: a standby replica that keeps polling. If the source is lost,
+ * counts). When the local data has reached those sequences, the server restarts as a voter at that index, and
+ * {@link PostLoadCatchUp} fetches what was written during that restart. If the group needs no further voter, the server stays a spare: a standby replica that keeps polling. If the source is lost,
  * another member takes its place.
  */
 public final class MemberFullSync implements AutoCloseable {
@@ -54,6 +58,7 @@ public final class MemberFullSync implements AutoCloseable {
     private final VoterPromotion promotion;
     private final SpareLeaderTracker leaderTracker;
     private final ReplicationService replication;
+    private final String replicaName;
     private final Runnable restart;
     private volatile boolean closed;
     /**
@@ -71,7 +76,9 @@ public final class MemberFullSync implements AutoCloseable {
      */
     private boolean isDataAccepted;
 
-    private boolean hasLoggedStandby;
+    /** Whether this server has caught up, and has found no vacancy. */
+    private boolean isStandingBy;
+
     private boolean hasLoggedMissingFiles;
     private boolean hasLoggedMissingEntries;
 
@@ -102,6 +109,7 @@ public final class MemberFullSync implements AutoCloseable {
         this.promotion = newPromotionPolicy(config, storage());
         this.leaderTracker = new SpareLeaderTracker(raftClient, node, capabilities, ports, config.advertisedAddress());
         this.replication = replication;
+        this.replicaName = replication.replicaName();
         this.restart = restart;
     }
 
@@ -125,7 +133,7 @@ public final class MemberFullSync implements AutoCloseable {
             while (sleepUntilNextPoll()) {
                 isDataAccepted |= isStreamingFromMember();
                 SpareLeaderTracker.LeaderView leaderView =
-                        leaderTracker.poll(storage().sequences(), isDataAccepted);
+                        leaderTracker.poll(storage().sequences(), isDataAccepted, progress());
                 if (isReplicationStalled(leaderView) || nextSourceCheck.isExpired()) {
                     switchSourceIfLost(leaderView);
                     nextSourceCheck = scheduler.deadline(SOURCE_CHECK_INTERVAL);
@@ -168,6 +176,19 @@ public final class MemberFullSync implements AutoCloseable {
                 LOG.debug("the full sync has ended while the server stops", e);
             }
         }
+    }
+
+    /** The progress for the leader; empty once this server stands by with a complete copy. */
+    private Optional<FullSyncProgress> progress() {
+        PrimaryStatus source = replication.primaryStatus();
+        if (source != null && source.stage() == PrimaryStatus.Stage.COPYING) {
+            return Optional.of(
+                    new FullSyncProgress(Stage.COPYING, source.copiedBytes(), source.copyBytes(), replicaName));
+        }
+        boolean hasData = storage().sequences().total() > 0;
+        return isStandingBy
+                ? Optional.empty()
+                : Optional.of(new FullSyncProgress(hasData ? Stage.CATCHING_UP : Stage.COPYING, 0, 0, replicaName));
     }
 
     /**
@@ -236,14 +257,14 @@ public final class MemberFullSync implements AutoCloseable {
             LOG.debug("the leader does not answer", e);
             return false;
         }
-        if (!hasLoggedStandby && !status.leader().isEmpty()) {
+        if (!isStandingBy && !status.leader().isEmpty()) {
             LOG.info(
                     "this server stands by as a spare, beside {} (member {}, group {}, term {})",
                     Plural.of(status.voters().size(), "voter"),
                     self,
                     node.groups().ownGroup(),
                     status.term());
-            hasLoggedStandby = true;
+            isStandingBy = true;
         }
         return false;
     }

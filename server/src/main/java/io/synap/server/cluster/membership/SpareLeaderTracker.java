@@ -5,6 +5,7 @@ import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.FullSyncProgress;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -109,10 +111,12 @@ final class SpareLeaderTracker implements Closeable {
      * @param ownSequences the shard sequences of the local data
      * @param isAccepted whether a member has accepted the local data; the sequences of another cluster's data prove
      *     nothing
+     * @param fullSync empty if this server stands by
      * @throws IOException if another spare has the same name
      */
     @Nullable
-    LeaderView poll(ShardSequenceVector ownSequences, boolean isAccepted) throws IOException {
+    LeaderView poll(ShardSequenceVector ownSequences, boolean isAccepted, Optional<FullSyncProgress> fullSync)
+            throws IOException {
         CatchUpTarget target = catchUpTarget;
         if (isAccepted && target != null && target.view.memberStatus.sequences().isWithin(ownSequences)) {
             reachedIndex = target.view.index;
@@ -126,7 +130,7 @@ final class SpareLeaderTracker implements Closeable {
             view = fetchView(leaderConnection);
             long lag = reachedIndex < 0 ? -1 : Math.max(0, view.index - reachedIndex);
             spares = leaderConnection.heartbeat(
-                    new SpareNodeStatus(self, /* reachable= */ true, lag, capabilities.get()));
+                    new SpareNodeStatus(self, /* reachable= */ true, lag, capabilities.get(), fullSync));
         } catch (IOException | IllegalArgumentException e) {
             LOG.debug("no leader answers", e);
             disconnect();
@@ -137,23 +141,8 @@ final class SpareLeaderTracker implements Closeable {
     }
 
     private SpareToLeaderConnection connect() throws IOException {
-        // Before the first successful poll, learn the cluster's id and members from any member that responds.
-        for (ClusterMember other : raftClient.otherMembers(self.name())) {
-            try {
-                if (lastView != null
-                        || raftClient.discoverAndAdoptCluster(other) == RaftGroupClient.BootstrapStage.EXISTS) {
-                    break;
-                }
-            } catch (IOException e) {
-                LOG.debug("{} does not answer", other.name(), e);
-            }
-        }
-        ClusterStatus status = raftClient.fetchClusterStatus();
-        if (status.leader().isEmpty() || status.leader().equals(self.name())) {
-            throw new IOException("the cluster has no leader");
-        }
-        raftClient.setMembers(status);
-        SpareToLeaderConnection leaderConnection = new SpareToLeaderConnection(raftClient, status.leader());
+        SpareToLeaderConnection leaderConnection =
+                SpareToLeaderConnection.open(raftClient, self.name(), /* knowsCluster= */ lastView != null);
         connection = leaderConnection;
         return leaderConnection;
     }

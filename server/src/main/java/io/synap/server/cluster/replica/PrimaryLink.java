@@ -21,6 +21,7 @@ import java.util.function.Function;
 final class PrimaryLink {
     private final ReplicationService.Dependencies dependencies;
     private final DataNode node;
+    private final boolean acceptsFullSync;
     private final PeerAddress address;
     private final PrimaryConnector connector;
     private final ReplicationReceiver receiver;
@@ -30,16 +31,19 @@ final class PrimaryLink {
     /**
      * Creates the link, without starting it.
      *
+     * @param acceptsFullSync whether the primary may replace the local data
      * @param optionsFactory builds the options from a callback that wakes the replication thread
      */
     PrimaryLink(
             ReplicationService.Dependencies dependencies,
             ReplicationStorage storage,
             ReplicationClocks clocks,
+            boolean acceptsFullSync,
             Function<Runnable, ReplicaOptions> optionsFactory) {
         ReplicaOptions options = optionsFactory.apply(this::wake);
         this.dependencies = dependencies;
         this.node = dependencies.node();
+        this.acceptsFullSync = acceptsFullSync;
         this.address = PeerAddress.parse(options.replicaOf().primary());
         this.connector = new PrimaryConnector(dependencies.vertx(), dependencies.tls(), address);
         this.receiver = new ReplicationReceiver(
@@ -88,6 +92,11 @@ final class PrimaryLink {
             }
             clientPorts = ports;
             node.setPrimaryAddress(addresses.isEmpty() ? null : String.join(" or ", addresses));
+        }
+
+        @Override
+        public boolean acceptsFullSync() {
+            return acceptsFullSync;
         }
 
         @Override

@@ -154,9 +154,40 @@ public final class ReplicationService implements ReplicationAdmin {
         ReplicationStorage storage = dependencies.persistence().storage();
         ReplicaOfState replicaOfState = dependencies.persistence().replicaOfState();
         if (storage != null && !replicaOfState.isPrimary()) {
-            PrimaryLink link = new PrimaryLink(dependencies, storage, clocks, wake -> options(replicaOfState, wake));
-            primaryLink = link;
-            link.start();
+            connect(storage, replicaOfState, /* acceptsFullSync= */ true);
+        }
+    }
+
+    private void connect(ReplicationStorage storage, ReplicaOfState state, boolean acceptsFullSync) {
+        PrimaryLink link =
+                new PrimaryLink(dependencies, storage, clocks, acceptsFullSync, wake -> options(state, wake));
+        primaryLink = link;
+        link.start();
+    }
+
+    /**
+     * Applies another member's log to this member, whose Raft node has not started, until {@link #stopStreaming}. It stores no
+     * replica role, and never replaces the data.
+     *
+     * @param token see {@link #setSourceToken}
+     */
+    public synchronized void streamLogFrom(String address, String token) {
+        stopStreaming();
+        sourceToken = token;
+        ReplicationPersistence persistence = dependencies.persistence();
+        connect(
+                Objects.requireNonNull(persistence.storage()),
+                persistence.replicaOfState().withPrimary(address, /* replaceData= */ false),
+                /* acceptsFullSync= */ false);
+    }
+
+    /** Ends {@link #streamLogFrom}. Every operation that was applied is in the local log afterwards. */
+    public synchronized void stopStreaming() {
+        PrimaryLink link = primaryLink;
+        if (link != null) {
+            link.close();
+            primaryLink = null;
+            node.setPrimaryAddress(null);
         }
     }
 
@@ -180,7 +211,7 @@ public final class ReplicationService implements ReplicationAdmin {
     private ReplicaOptions options(ReplicaOfState replicaOfState, Runnable wake) {
         return new ReplicaOptions(
                 dependencies.secret().orToken(() -> sourceToken),
-                dependencies.config().get().name().orElseGet(() -> hostName() + ":" + listener.port()),
+                replicaName(),
                 dependencies.clientPorts().get(),
                 serverId,
                 replicaOfState,
@@ -188,6 +219,11 @@ public final class ReplicationService implements ReplicationAdmin {
                 node.wallClock(),
                 random,
                 wake);
+    }
+
+    /** The name that this server gives itself at a primary. */
+    public String replicaName() {
+        return dependencies.config().get().name().orElseGet(() -> hostName() + ":" + listener.port());
     }
 
     private static String hostName() {
@@ -242,6 +278,12 @@ public final class ReplicationService implements ReplicationAdmin {
                         /* copiedBytes= */ 0,
                         /* copyBytes= */ 0,
                         /* silentMillis= */ 0);
+    }
+
+    /** The state of the link to the primary or source; null if there is no such link. */
+    public @Nullable PrimaryStatus primaryStatus() {
+        PrimaryLink link = primaryLink;
+        return link == null ? null : link.receiver().status();
     }
 
     /** Whether this server receives data from a primary. */

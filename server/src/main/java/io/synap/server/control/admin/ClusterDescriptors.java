@@ -60,6 +60,16 @@ public final class ClusterDescriptors {
             number("silent_seconds", "The time since the last message.").withCanonicalName("silent_ms", Format.SECONDS);
 
     // Objects, and groups of fields.
+    private static final FieldSchema FULL_SYNC = type(
+            "FullSync",
+            string(
+                            "stage",
+                            "Whether the member receives the data, reads it from its disk, or applies the later"
+                                    + " writes.")
+                    .oneOf("copying", "loading", "catching_up"),
+            optional(
+                    integer("copied_bytes", "The number of bytes received, while it is copying."),
+                    integer("copy_bytes", "The total size of the copy, as far as it is known.")));
     private static final FieldSchema MEMBER = type(
             "Member",
             string("name", "The name of the member."),
@@ -68,6 +78,7 @@ public final class ClusterDescriptors {
             flag("answers", "Whether the member is reachable."),
             optional(
                     integer("behind", "The member's lag in Raft log entries."),
+                    field("full_sync", FULL_SYNC, "The progress of its full sync, while it is in one."),
                     HTTP_PORT,
                     string("advertised_http", "HOST:PORT for HTTP clients, if the member has an advertised address."),
                     integer("connections", "Its open client connections, including those that other members forward."),

@@ -5,6 +5,7 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.FullSyncProgress;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.server.cluster.membership.ClusterAdmin;
@@ -250,8 +251,22 @@ final class ClusterHandlers {
                 response.connections()
                         .ifPresent(count -> out.name("connections").number(count));
             }
+            FullSyncProgress fullSync =
+                    overview.fullSyncs().get(progress.member().name());
+            if (fullSync != null) {
+                writeFullSync(out.name("full_sync"), fullSync);
+            }
             out.endObject();
         }
         out.endArray().endObject();
+    }
+
+    private static void writeFullSync(ResultEncoder out, FullSyncProgress progress) {
+        out.beginObject().name("stage").text(progress.stage().name().toLowerCase(Locale.ROOT));
+        if (progress.copyBytes() > 0) {
+            out.name("copied_bytes").number(progress.copiedBytes());
+            out.name("copy_bytes").number(progress.copyBytes());
+        }
+        out.endObject();
     }
 }
