@@ -27,9 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.util.FileUtils;
-import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +53,7 @@ public final class ClusterQuorumRecovery implements Closeable {
     /** The name prefix of the folder that keeps the former Raft log. */
     private static final String FORMER_LOG_PREFIX = "consensus-former-";
 
+    private final RaftProvider.Storage raftStorage;
     private final FileStore files;
     private final Path directory;
     private final StateMachine machine;
@@ -75,6 +73,19 @@ public final class ClusterQuorumRecovery implements Closeable {
     public ClusterQuorumRecovery(
             FileStore files, Path directory, StateMachine machine, Clock clock, RandomGenerator random)
             throws IOException {
+        this(RaftProvider.RATIS, files, directory, machine, clock, random);
+    }
+
+    /** Reads and replaces the Raft log through another provider. {@link #verifyMembersDownAndPlan} needs Ratis. */
+    public ClusterQuorumRecovery(
+            RaftProvider raft,
+            FileStore files,
+            Path directory,
+            StateMachine machine,
+            Clock clock,
+            RandomGenerator random)
+            throws IOException {
+        this.raftStorage = raft.storage(files, directory);
         this.files = files;
         this.directory = directory;
         this.machine = machine;
@@ -82,7 +93,7 @@ public final class ClusterQuorumRecovery implements Closeable {
         this.random = random;
         // A folder is fenced once its cluster is known to have been recovered from another member.
         FormerMemberFence.ensureNotFenced(files, directory);
-        RaftGroupId id = RaftNode.clusterIdOf(files, directory);
+        RaftGroupId id = raftStorage.clusterId();
         Path marker = directory.resolve(FormerMemberFence.RECOVERING);
         if (files.exists(marker)) {
             newClusterId = RaftGroupId.valueOf(UUID.fromString(ChecksummedTextFile.read(files, marker)
@@ -199,18 +210,7 @@ public final class ClusterQuorumRecovery implements Closeable {
         }
         // This special applied index makes the next start bootstrap a cluster from the folder's data.
         AppliedIndex.BOOTSTRAP.write(files, directory);
-        FileUtils.deleteFully(raftDirectory);
-        try (RaftStorage storage = RaftStorage.newBuilder()
-                .setDirectory(
-                        RaftNode.raftStorageDirectory(directory, newClusterId).toFile())
-                .setOption(RaftStorage.StartupOption.FORMAT)
-                .setStorageFreeSpaceMin(SizeInBytes.ZERO)
-                .build()) {
-            storage.initialize();
-            new RaftDirectorySyncer(
-                            files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime)
-                    .sync();
-        }
+        raftStorage.reset(newClusterId);
         MemberStateMachine.deleteMarkers(files, directory);
         files.delete(directory.resolve(FormerMemberFence.RECOVERING));
         files.syncDirectory(directory);
@@ -227,7 +227,7 @@ public final class ClusterQuorumRecovery implements Closeable {
                         loggedSequences,
                         ReplicationHistory.Cause.REPAIR,
                         clock.millis()));
-        var _ = RaftLogTail.read(files, directory, loggedSequences, record -> {
+        var _ = RaftLogTail.read(raftStorage, files, directory, loggedSequences, record -> {
             persistence.historyFiles().awaitRecoveryCapacity();
             replay(record);
             persistence.log().awaitCapacity(record.bytes());

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +68,16 @@ public final class RaftLogTail {
     public static Summary read(
             FileStore files, Path directory, ShardSequenceVector logged, CommittedEntryApplier.RecordSink sink)
             throws IOException {
+        return read(new RatisStorage(files, directory), files, directory, logged, sink);
+    }
+
+    static Summary read(
+            RaftProvider.Storage storage,
+            FileStore files,
+            Path directory,
+            ShardSequenceVector logged,
+            CommittedEntryApplier.RecordSink sink)
+            throws IOException {
         try (CommittedEntryApplier applier = new CommittedEntryApplier(logged)) {
             RaftLogTail tail = new RaftLogTail(applier, sink);
             String damage = "";
@@ -76,8 +85,9 @@ public final class RaftLogTail {
                 // During a full sync the data comes from another member, and the Raft log is outdated.
                 if (files.exists(directory.resolve(AppliedIndex.RAFT_DIRECTORY))
                         && !ReplicaOfState.wasReplica(files, directory)) {
-                    tail.readAfter(AppliedIndex.read(files, directory), directory, logged);
-                    tail.ensureComplete(files, directory);
+                    tail.continueAfter(AppliedIndex.read(files, directory), directory, logged);
+                    storage.readEntriesAfter(tail.index, tail::applyEntry);
+                    storage.ensureEndsAt(tail.term, tail.index);
                 }
             } catch (CorruptDataException e) {
                 damage = e.describe();
@@ -86,7 +96,7 @@ public final class RaftLogTail {
         }
     }
 
-    private void readAfter(@Nullable AppliedIndex applied, Path directory, ShardSequenceVector logged)
+    private void continueAfter(@Nullable AppliedIndex applied, Path directory, ShardSequenceVector logged)
             throws IOException {
         AppliedIndex appliedIndex = applied == null
                 ? new AppliedIndex(
@@ -100,17 +110,6 @@ public final class RaftLogTail {
         index = appliedIndex.index();
         appliedIndex.ensureLogged(logged, directory);
         applier.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
-        for (Path file : RaftLogSegment.segmentsAfter(directory.resolve(AppliedIndex.RAFT_DIRECTORY), index)) {
-            RaftLogSegment.forEachEntry(file, entry -> applyEntry(file, entry));
-        }
-    }
-
-    private void ensureComplete(FileStore files, Path directory) throws IOException {
-        RaftGroupId id = RaftNode.clusterIdOf(files, directory);
-        if (id != null) {
-            Path folder = RaftNode.raftStorageDirectory(directory, id);
-            RaftStorageCheck.ensureReachesWatermark(folder, term, index, RaftWatermark.read(folder));
-        }
     }
 
     private void applyEntry(Path file, LogEntryProto entry) throws IOException {

@@ -53,6 +53,12 @@ public interface RaftProvider {
         RaftClient create(RaftGroup group, RaftPeerId member, TimeDuration timeout);
     }
 
+    /** Receives the entries of a stored Raft log, each with the file that contains it. */
+    @FunctionalInterface
+    interface EntrySink {
+        void accept(Path file, LogEntryProto entry) throws IOException;
+    }
+
     /** The Raft log, vote and configuration in a data directory. Only a stopped member's storage may be changed. */
     interface Storage {
         /** Returns the id of the cluster that the log belongs to; null if there is no log. */
@@ -77,6 +83,15 @@ public interface RaftProvider {
 
         /** Returns the last entry that can be purged while one of the two amounts is retained; negative for none. */
         long lastPurgeableIndex(long retainedBytes, long retainedEntries);
+
+        /** Reads the entries after this index in order. The sink can also receive earlier ones. */
+        void readEntriesAfter(long index, EntrySink sink) throws IOException;
+
+        /** Fails if the log is known to have had entries after this one, which is the last that can be read. */
+        void ensureEndsAt(long term, long index) throws IOException;
+
+        /** Replaces the storage durably by an empty one of this cluster. */
+        void reset(RaftGroupId id) throws IOException;
 
         void delete() throws IOException;
     }

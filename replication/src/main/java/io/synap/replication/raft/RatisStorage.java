@@ -6,8 +6,10 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.FileUtils;
+import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 
 /** Ratis' files in a data directory. Immutable. */
@@ -48,6 +50,37 @@ record RatisStorage(FileStore files, Path directory) implements RaftProvider.Sto
     @Override
     public long lastPurgeableIndex(long retainedBytes, long retainedEntries) {
         return RaftLogSegment.lastPurgeableIndex(root(), retainedBytes, retainedEntries);
+    }
+
+    @Override
+    public void readEntriesAfter(long index, RaftProvider.EntrySink sink) throws IOException {
+        for (Path file : RaftLogSegment.segmentsAfter(root(), index)) {
+            RaftLogSegment.forEachEntry(file, entry -> sink.accept(file, entry));
+        }
+    }
+
+    @Override
+    public void ensureEndsAt(long term, long index) throws IOException {
+        RaftGroupId id = clusterId();
+        if (id != null) {
+            Path folder = RaftNode.raftStorageDirectory(directory, id);
+            RaftStorageCheck.ensureReachesWatermark(folder, term, index, RaftWatermark.read(folder));
+        }
+    }
+
+    @Override
+    public void reset(RaftGroupId id) throws IOException {
+        delete();
+        try (RaftStorage storage = RaftStorage.newBuilder()
+                .setDirectory(RaftNode.raftStorageDirectory(directory, id).toFile())
+                .setOption(RaftStorage.StartupOption.FORMAT)
+                .setStorageFreeSpaceMin(SizeInBytes.ZERO)
+                .build()) {
+            storage.initialize();
+            new RaftDirectorySyncer(
+                            files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime)
+                    .sync();
+        }
     }
 
     @Override
