@@ -248,11 +248,14 @@ public final class ShardGroupAdmin {
         if (shard < 0 || shard >= HashSlots.SHARDS) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the shards are 0 to " + (HashSlots.SHARDS - 1));
         }
-        boolean needsMigration = groupTopology.owner(shard) != requireGroup(targetGroup);
+        // Only the leaders can confirm that there is nothing to do.
+        boolean asksLeaders = groupTopology.owner(shard) == requireGroup(targetGroup);
+        int owner = asksLeaders ? fetchOwner(shard) : groupTopology.owner(shard);
+        boolean needsMigration = owner != targetGroup;
         int failuresAfterProgress = 0;
         boolean inProgress = false;
         Deadline deadline = scheduler.deadline(RETRY_TIMEOUT);
-        for (int owner = groupTopology.owner(shard); owner != targetGroup; owner = groupTopology.owner(shard)) {
+        while (owner != targetGroup) {
             try (ShardLeaderClient client = clientFactory.leaderClient(owner)) {
                 long migrationCount = client.call(MigrationRpcs.MOVE_SHARD, new MoveShardRequest(shard, targetGroup));
                 deadline = scheduler.deadline(RETRY_TIMEOUT);
@@ -271,7 +274,30 @@ public final class ShardGroupAdmin {
                     throw e;
                 }
             }
+            owner = asksLeaders ? fetchOwner(shard) : groupTopology.owner(shard);
         }
         return needsMigration;
+    }
+
+    /**
+     * Returns the owner of a shard according to the leaders. This member's own view can lack the latest migration.
+     *
+     * @throws IOException if no leader reports the shard
+     */
+    private int fetchOwner(int shard) throws IOException {
+        int owner = 0;
+        long highestEpoch = -1;
+        for (GroupOverview overview : fetchGroupOverviews()) {
+            ShardGroupStatus state = overview.state();
+            long epoch = state == null ? -1 : state.moves().getOrDefault(shard, -1L);
+            if (epoch > highestEpoch) {
+                highestEpoch = epoch;
+                owner = overview.number();
+            }
+        }
+        if (owner == 0) {
+            throw new IOException("no group that answers has shard " + shard);
+        }
+        return owner;
     }
 }
