@@ -76,6 +76,9 @@ final class MigrationTarget {
     /** The shards whose image is arriving while their source serves them. */
     private final Set<Integer> shardsReceivingImage = ConcurrentHashMap.newKeySet();
 
+    /** The shards whose migration this member has seen begin before its cutover, so that no target has served them. */
+    private final Set<Integer> shardsInFirstCutover = ConcurrentHashMap.newKeySet();
+
     MigrationTarget(DataNode node, ShardMigrationCommitter committer, IncarnationCoordinator incarnations) {
         this.node = node;
         this.incarnations = incarnations;
@@ -99,6 +102,7 @@ final class MigrationTarget {
         // Skip the capacity checks during a cutover, because no other group can serve the shard.
         if (request.isResumingCutover()) {
             shardsReceivingImage.remove(shardIndex);
+            shardsInFirstCutover.remove(shardIndex);
         } else {
             checkCanAcceptShard(
                     request.usedBytes() - shard.usedBytes(),
@@ -106,6 +110,7 @@ final class MigrationTarget {
                     request.timeMillis(),
                     request.featureLevel());
             shardsReceivingImage.add(shardIndex);
+            shardsInFirstCutover.add(shardIndex);
         }
         lastRequestNanos.set(shardIndex, node.scheduler().nanoTime());
         long[] fencingToken = {ALREADY_MIGRATED};
@@ -213,6 +218,9 @@ final class MigrationTarget {
         }
         Shard shard = node.engine().shard(shardIndex);
         long[] fencingToken = new long[1];
+        // If this group was recovered since the cutover began, its lost state may have served the shard.
+        boolean mayHaveServed = action == THEN_SERVE && !shardsInFirstCutover.remove(shardIndex);
+        IncarnationCoordinator.Knowledge known = mayHaveServed ? incarnations.knowledge() : null;
         committer.commit(1L << shardIndex, operations -> {
             ShardPlacement current = requireArrivingWithToken(shard, request.fencingToken());
             if (chunk.length() > 0) {
@@ -227,6 +235,9 @@ final class MigrationTarget {
                         shardIndex,
                         new ShardControlOperation.SetPlacement(
                                 new ShardPlacement(State.SERVED, 0, current.epoch() + 1)));
+                if (known != null && shard.incarnation() < known.incarnation()) {
+                    incarnations.startAfterTakeOver(operations, 1L << shardIndex, known);
+                }
             }
             fencingToken[0] = shard.lastMigrationSequence();
             lastRequestNanos.set(shardIndex, node.scheduler().nanoTime());

@@ -11,6 +11,8 @@ import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.Incarnations;
+import io.synap.protocol.oplog.ShardControlOperation.StartIncarnation;
 import io.synap.protocol.oplog.ShardMigrationFrames;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
@@ -26,6 +28,7 @@ import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardRequest;
 import io.synap.server.cluster.sharding.MigrationRpcs.ShardChunkRequest;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -109,6 +112,33 @@ final class MigrationTargetTest {
         chunk(THEN_NOTHING);
         chunk(THEN_SERVE);
         assertThat(engine.shard(SHARD).isServed()).isTrue();
+        assertThat(engine.shard(SHARD).incarnation()).isZero();
+    }
+
+    /** The lost state of this group may have served the shard, although the source has no confirmation. */
+    @Test
+    void resumedCutoverToARecoveredGroupStartsAnIncarnation() throws Exception {
+        long recovery = recover();
+        begin(true);
+        chunk(THEN_SERVE);
+        assertThat(engine.shard(SHARD).incarnation()).isGreaterThan(recovery);
+    }
+
+    @Test
+    void uninterruptedMigrationToARecoveredGroupKeepsItsNumbers() throws Exception {
+        var _ = recover();
+        begin(false);
+        chunk(THEN_SERVE);
+        assertThat(engine.shard(SHARD).incarnation()).isZero();
+    }
+
+    /** Starts an incarnation in another shard, and returns it. */
+    private long recover() throws IOException, InterruptedException {
+        long incarnation = Incarnations.next(0, Clock.systemUTC().millis());
+        node.featureLevel().confirm(FeatureLevel.INCARNATIONS);
+        new ShardMigrationCommitter(node)
+                .commit(1L, operations -> operations.execute(0, new StartIncarnation(incarnation)));
+        return incarnation;
     }
 
     /** A group that was declared lost during a cutover has returned, and has not polled the others yet. */
