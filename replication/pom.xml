@@ -92,6 +92,7 @@
               <!-- Maven resolves test dependencies even with maven.test.skip; the jar is then empty. -->
               <skip>false</skip>
               <includes>
+                <include>io/synap/replication/backup/DownloadedBackup*</include>
                 <include>io/synap/replication/files/Simulated*</include>
                 <include>io/synap/replication/raft/ModelLog*</include>
               </includes>

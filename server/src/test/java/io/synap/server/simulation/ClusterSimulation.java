@@ -9,6 +9,7 @@ import io.synap.server.simulation.fault.RandomChoices;
 import io.synap.server.simulation.invariant.ConvergenceCheck;
 import io.synap.server.simulation.invariant.SafetyInvariants;
 import io.synap.server.simulation.network.SimulatedNetwork;
+import io.synap.server.simulation.recovery.RecoverySimulation;
 import io.synap.server.simulation.runtime.SimulatedProcess;
 import io.synap.server.simulation.runtime.Simulator;
 import io.synap.server.simulation.runtime.Task;
@@ -25,6 +26,8 @@ import java.util.List;
  *   <li>All faults heal, and the cluster must recover without help.
  *   <li>The workloads check their histories and disconnect. Then the members must be equal and idle.
  * </ol>
+ *
+ * <p>The stage {@link Stage#RECOVERY} loses acknowledged writes, so it has its own clients and steps in {@link RecoverySimulation}.
  */
 public final class ClusterSimulation {
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(60);
@@ -50,23 +53,28 @@ public final class ClusterSimulation {
         simulator.run(simulator.addHost("operator", "10.0.0.1"), () -> {
             SimulatedNetwork network = new SimulatedNetwork(simulator);
             try (SimulatedCluster cluster = new SimulatedCluster(simulator, network)) {
-                simulate(network, cluster);
+                List<Integer> groupSizes = drawGroupSizes();
+                simulator.trace("simulation", stage + " with groups of " + groupSizes);
+                groupSizes.forEach(cluster::addGroup);
+                Deployment deployment = new Deployment(simulator, network, cluster, groupSizes.size());
+                if (stage == Stage.RECOVERY) {
+                    summary = new RecoverySimulation(deployment).run(faultTime);
+                } else {
+                    simulate(deployment);
+                }
             }
         });
         return summary;
     }
 
-    private void simulate(SimulatedNetwork network, SimulatedCluster cluster) throws Exception {
-        List<Integer> groupSizes = drawGroupSizes();
-        simulator.trace("simulation", stage + " with groups of " + groupSizes);
-        groupSizes.forEach(cluster::addGroup);
+    private void simulate(Deployment deployment) throws Exception {
+        SimulatedCluster cluster = deployment.cluster();
         if (stage != Stage.FORWARDING) {
             // With a short log, a member that lags for some seconds needs a full sync.
             cluster.raft()
                     .retainEntries(
                             new RandomChoices(simulator.random("log retention")).oneOf(List.of(100, 300, 100_000)));
         }
-        Deployment deployment = new Deployment(simulator, network, cluster, groupSizes.size());
         SafetyInvariants invariants = new SafetyInvariants(simulator, cluster);
         FaultInjector faults = new FaultInjector(deployment);
         cluster.start();
@@ -78,7 +86,7 @@ public final class ClusterSimulation {
 
         Thread operatorThread = SimulatedProcess.current().spawn("operator", operator);
         faults.injectFor(faultTime);
-        network.retransmitNow();
+        deployment.network().retransmitNow();
         operatorThread.join();
         simulator.trace("simulation", "all faults have healed");
 
@@ -101,13 +109,13 @@ public final class ClusterSimulation {
         return switch (stage) {
             case FORWARDING -> List.of(random.chance(0.15) ? 5 : 3);
             case MEMBERSHIP -> List.of(3);
-            case MIGRATION -> List.of(random.chance(0.25) ? 1 : 3, random.chance(0.25) ? 1 : 3);
+            case MIGRATION, RECOVERY -> List.of(random.chance(0.25) ? 1 : 3, random.chance(0.25) ? 1 : 3);
         };
     }
 
     private Task prepareOperator(Deployment deployment) throws InterruptedException {
         return switch (stage) {
-            case FORWARDING -> () -> {};
+            case FORWARDING, RECOVERY -> () -> {};
             case MEMBERSHIP -> new MembershipOperator(deployment);
             case MIGRATION -> MigrationOperator.joinGroups(deployment);
         };

@@ -29,18 +29,18 @@ class ClusterSimulationTest {
 
     @Test
     void fixedSeedsOfEachStagePassAndARepeatedSeedHasTheSameTrace() throws Exception {
-        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=3", "-Dsynap.repeats=1", "-Dsynap.seconds=15"))
-                .hasSize(4);
+        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=4", "-Dsynap.repeats=1", "-Dsynap.seconds=15"))
+                .hasSize(5);
     }
 
     @Test
     @Tag("nightly")
     void seedHasTheSameTraceInAFreshJvmAsAfterOtherSeeds() throws Exception {
         long seed = Long.getLong("synap.seed", 1);
-        List<String> afterOthers = simulate(C1_ONLY, "-Dsynap.seed=" + seed, "-Dsynap.seeds=6");
+        List<String> afterOthers = simulate(C1_ONLY, "-Dsynap.seed=" + seed, "-Dsynap.seeds=8");
 
-        assertThat(simulate(C1_ONLY, "-Dsynap.seed=" + (seed + 3), "-Dsynap.seeds=3"))
-                .isEqualTo(afterOthers.subList(3, 6));
+        assertThat(simulate(C1_ONLY, "-Dsynap.seed=" + (seed + 4), "-Dsynap.seeds=4"))
+                .isEqualTo(afterOthers.subList(4, 8));
     }
 
     @Test

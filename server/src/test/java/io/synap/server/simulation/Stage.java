@@ -1,6 +1,6 @@
 package io.synap.server.simulation;
 
-/** The part of the cluster protocol that a simulation exercises. All stages have the same workloads and faults. */
+/** The part of the cluster protocol that a simulation exercises. All stages but the last have the same workloads and faults. */
 public enum Stage {
     /** One shard group with fixed members: forwarding, member sessions, retries, blocking waits, read fences and the lease. */
     FORWARDING,
@@ -9,5 +9,8 @@ public enum Stage {
     MEMBERSHIP,
 
     /** Two shard groups between which an operator migrates shards. */
-    MIGRATION
+    MIGRATION,
+
+    /** Two shard groups, of which one is lost and recovered. */
+    RECOVERY
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.simulation.network.Ports;
 import io.synap.server.simulation.network.SimulatedNetwork;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,6 +37,17 @@ public final class HttpConnection extends ClientConnection {
         return new Response(readHead(), readBody());
     }
 
+    /** Returns the binary response to a POST without a body, and fails unless its status is 200. */
+    public byte[] download(String path) throws IOException {
+        send("POST", path, "");
+        int status = readHead();
+        byte[] body = readBodyBytes();
+        if (status != 200) {
+            throw new IOException(status + " " + new String(body, UTF_8));
+        }
+        return body;
+    }
+
     /** Executes a command by name, and returns the envelope of its reply. */
     public JsonNode command(String name, String payload) throws IOException {
         return request("POST", "/api/v1/command", "{\"command\":\"" + name + "\",\"payload\":" + payload + "}")
@@ -59,7 +71,7 @@ public final class HttpConnection extends ClientConnection {
         while (true) {
             int end = unreadEvents.indexOf("\n");
             if (end < 0) {
-                String text = contentLength == CHUNKED ? readChunk() : readLine() + "\n";
+                String text = contentLength == CHUNKED ? new String(readChunk(), UTF_8) : readLine() + "\n";
                 if (text.isEmpty()) {
                     throw new EOFException("the event stream has ended");
                 }
@@ -101,19 +113,23 @@ public final class HttpConnection extends ClientConnection {
     }
 
     private String readBody() throws IOException {
-        if (contentLength != CHUNKED) {
-            return new String(readBytes(contentLength), UTF_8);
-        }
-        StringBuilder body = new StringBuilder();
-        for (String chunk = readChunk(); !chunk.isEmpty(); chunk = readChunk()) {
-            body.append(chunk);
-        }
-        return body.toString();
+        return new String(readBodyBytes(), UTF_8);
     }
 
-    private String readChunk() throws IOException {
+    private byte[] readBodyBytes() throws IOException {
+        if (contentLength != CHUNKED) {
+            return readBytes(contentLength);
+        }
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        for (byte[] chunk = readChunk(); chunk.length > 0; chunk = readChunk()) {
+            body.writeBytes(chunk);
+        }
+        return body.toByteArray();
+    }
+
+    private byte[] readChunk() throws IOException {
         byte[] chunk = readBytes(Integer.parseInt(readLine(), 16));
         var _ = readLine();
-        return new String(chunk, UTF_8);
+        return chunk;
     }
 }

@@ -5,6 +5,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.ClusterWiring;
 import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.simulation.network.Ports;
 import io.synap.server.simulation.network.SimulatedNetwork;
 import io.synap.server.simulation.raft.RaftModel;
 import io.synap.server.simulation.runtime.SimulatedHost;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private final RaftModel raft;
     private final ServerSettings settings;
     private final List<SimulatedNode> nodes = new ArrayList<>();
+    private final List<SimulatedNode> replicas = new ArrayList<>();
     private final List<BiConsumer<SimulatedNode, SynapServer>> startListeners = new ArrayList<>();
     private final long initialRequestBytes = RequestHeapBudget.GLOBAL.reservedBytes();
     private int groupCount;
@@ -60,6 +63,19 @@ public final class SimulatedCluster implements AutoCloseable {
         return install(host, group, memberList(group) + "," + SimulatedNode.raftEntry(host), nodeSettings);
     }
 
+    /** Adds a standalone server at 10.0.100.x that follows a member when it is started. It is none of the {@link #nodes}. */
+    public SimulatedNode addReplica(SimulatedNode primary, String... nodeSettings) {
+        int number = replicas.size() + 1;
+        SimulatedHost host = simulator.addHost("replica" + number, "10.0.100." + number);
+        ServerSettings own = settings.with(
+                        "cluster.enabled=false",
+                        "replication.name=" + host.name(),
+                        "replication.follow=" + primary.host().address() + ":" + Ports.REPLICATION)
+                .with(nodeSettings);
+        replicas.add(new SimulatedNode(this, simulator, host, /* group= */ 0, own));
+        return replicas.getLast();
+    }
+
     private SimulatedHost addHost(int group, int number) {
         return simulator.addHost(Character.toString('a' + group - 1) + number, "10.0." + group + "." + number);
     }
@@ -70,7 +86,7 @@ public final class SimulatedCluster implements AutoCloseable {
                         "cluster.nodes=[" + members + "]",
                         "replication.name=" + host.name())
                 .with(nodeSettings);
-        SimulatedNode node = new SimulatedNode(this, simulator, host, group, own.toConfig());
+        SimulatedNode node = new SimulatedNode(this, simulator, host, group, own);
         nodes.add(node);
         return node;
     }
@@ -112,7 +128,9 @@ public final class SimulatedCluster implements AutoCloseable {
 
     void announceStart(SimulatedNode node, SynapServer server) {
         simulator.trace(node.name(), "the server has started");
-        startListeners.forEach(listener -> listener.accept(node, server));
+        if (nodes.contains(node)) {
+            startListeners.forEach(listener -> listener.accept(node, server));
+        }
     }
 
     /** Starts all nodes that are down, and does not wait for them. */
@@ -148,8 +166,10 @@ public final class SimulatedCluster implements AutoCloseable {
     /** Kills all nodes, waits until they have freed their memory, and checks that they leave no reservation to the next run. */
     @Override
     public void close() {
-        nodes.forEach(node -> node.crash(/* powerCut= */ false));
-        nodes.forEach(SimulatedNode::awaitReaped);
+        List<SimulatedNode> all =
+                Stream.concat(nodes.stream(), replicas.stream()).toList();
+        all.forEach(node -> node.crash(/* powerCut= */ false));
+        all.forEach(SimulatedNode::awaitReaped);
         long leakedBytes = RequestHeapBudget.GLOBAL.reservedBytes() - initialRequestBytes;
         if (leakedBytes != 0) {
             throw new AssertionError("closed servers still reserve " + leakedBytes + " bytes of request memory");

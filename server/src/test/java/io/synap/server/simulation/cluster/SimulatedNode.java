@@ -13,6 +13,7 @@ import io.synap.server.simulation.network.Ports;
 import io.synap.server.simulation.runtime.SimulatedHost;
 import io.synap.server.simulation.runtime.SimulatedProcess;
 import io.synap.server.simulation.runtime.Simulator;
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,15 +32,22 @@ import org.jspecify.annotations.Nullable;
  * {@linkplain #tolerateFailures tolerated}. A node that was stopped or crashed stays down until {@link #start}.
  */
 public final class SimulatedNode {
+    /** A command of the server's program that works on the files of a stopped node. */
+    @FunctionalInterface
+    public interface OfflineCommand {
+        void run(FileStore files, RaftProvider raft) throws IOException;
+    }
+
     private static final Duration RESTART_DELAY = Duration.ofSeconds(2);
 
     private final SimulatedCluster cluster;
     private final Simulator simulator;
     private final SimulatedHost host;
     private final int group;
-    private final SynapConfig config;
     private final SimulatedDisk disk;
     private final List<CompletableFuture<?>> reapedProcesses = new ArrayList<>();
+    private ServerSettings settings;
+    private SynapConfig config;
     private @Nullable ServerProgram latest;
     private @Nullable String exitReason;
     private Predicate<Throwable> toleratedFailures = _ -> false;
@@ -48,15 +56,18 @@ public final class SimulatedNode {
     /** Whether the process was paused after its last server began to stop. A pause counts towards the shutdown's timeouts. */
     private boolean wasPausedInShutdown;
 
+    private boolean hasBooted;
     private int bootCount;
     private long bootNanos;
 
-    SimulatedNode(SimulatedCluster cluster, Simulator simulator, SimulatedHost host, int group, SynapConfig config) {
+    SimulatedNode(
+            SimulatedCluster cluster, Simulator simulator, SimulatedHost host, int group, ServerSettings settings) {
         this.cluster = cluster;
         this.simulator = simulator;
         this.host = host;
         this.group = group;
-        this.config = config;
+        this.settings = settings;
+        this.config = settings.toConfig();
         this.disk = new SimulatedDisk(simulator.random("disk of " + host.name()));
     }
 
@@ -68,13 +79,19 @@ public final class SimulatedNode {
         return host;
     }
 
-    /** The number of the node's shard group, from 1. */
+    /** The number of the node's shard group, from 1; 0 for a replica. */
     public int group() {
         return group;
     }
 
     public SynapConfig config() {
         return config;
+    }
+
+    /** Changes settings, each given as {@code name=value}, for the processes that start later. */
+    public void configure(String... changes) {
+        settings = settings.with(changes);
+        config = settings.toConfig();
     }
 
     public SimulatedDisk disk() {
@@ -132,13 +149,15 @@ public final class SimulatedNode {
         if (isRunning()) {
             return;
         }
-        if (latest == null || latest.process().lostPower()) {
+        if (!hasBooted) {
+            hasBooted = true;
             bootCount++;
             bootNanos = host.nanoTime();
         }
         supervised = true;
         exitReason = null;
-        SimulatedProcess process = host.startProcess();
+        SynapConfig startConfig = config;
+        SimulatedProcess process = startProcess();
         FileStore files = disk.open(process);
         RaftProvider raft = cluster.raft().provider(process, disk);
         ClockSources clocks = new ClockSources(
@@ -151,12 +170,37 @@ public final class SimulatedNode {
         reapedProcesses.add(started.reaped());
         started.launch(
                 () -> ServerInternals.startOn(
-                        config, clocks, files, cluster.network().vertxTransport(), raft),
+                        startConfig, clocks, files, cluster.network().vertxTransport(), raft),
                 server -> {
                     wasPausedInShutdown = false;
                     cluster.announceStart(this, server);
                 },
                 this::onFailure);
+    }
+
+    private SimulatedProcess startProcess() {
+        SimulatedProcess process = host.startProcess();
+        process.onCrash(() -> hasBooted &= !process.lostPower());
+        return process;
+    }
+
+    /**
+     * Runs a command in a process of its own, and returns whether it has completed. Its failure ends the run.
+     *
+     * @param killAfter the time after which the process crashes
+     * @param powerCut whether the host loses power at that crash, or else as soon as the command has completed
+     */
+    public boolean awaitCommand(OfflineCommand command, Duration killAfter, boolean powerCut)
+            throws InterruptedException {
+        SimulatedProcess process = startProcess();
+        FileStore files = disk.open(process);
+        RaftProvider raft = cluster.raft().provider(process, disk);
+        Thread main = process.spawn("command", () -> command.run(files, raft));
+        boolean completed = main.join(killAfter);
+        process.crash(powerCut);
+        main.join();
+        process.terminate();
+        return completed;
     }
 
     private void onFailure(Throwable failure) {

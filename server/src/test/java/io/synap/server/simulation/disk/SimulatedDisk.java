@@ -73,6 +73,12 @@ public final class SimulatedDisk {
         files.fillUpAfter(full ? 0 : Long.MAX_VALUE);
     }
 
+    /** Takes the files of another disk, which becomes empty. Neither host may have a running process. */
+    public void moveFrom(SimulatedDisk other) {
+        files = other.files;
+        other.wipe();
+    }
+
     /** Replaces the disk with an empty one. The host must have no running process. */
     public void wipe() {
         files = new SimulatedFileStore().journalingNames();

@@ -31,9 +31,18 @@ public final class AdminClient {
      *
      * @param body JSON with single quotes
      */
-    boolean post(SimulatedNode node, String command, String body) {
+    public boolean post(SimulatedNode node, String command, String body) {
+        return post(node, "/api/v1/cluster/", command, body);
+    }
+
+    /** Promotes a replica, and returns whether that is known to have succeeded. */
+    public boolean promote(SimulatedNode replica) {
+        return post(replica, "/api/v1/replication/", "promote", "{}");
+    }
+
+    private boolean post(SimulatedNode node, String prefix, String command, String body) {
         simulator.trace("operator", command + " " + body + " on " + node);
-        HttpConnection.Response response = request(node, "POST", "/api/v1/cluster/" + command, body.replace('\'', '"'));
+        HttpConnection.Response response = request(node, "POST", prefix + command, body.replace('\'', '"'));
         String text = response.body().substring(0, Math.min(response.body().length(), TRACED_CHARACTERS_MAX));
         simulator.trace("operator", command + " " + body + " returns " + response.status() + " " + text);
         return response.status() == 200;

@@ -45,7 +45,7 @@ public final class Deployment {
         return simulator;
     }
 
-    SimulatedNetwork network() {
+    public SimulatedNetwork network() {
         return network;
     }
 
@@ -66,16 +66,16 @@ public final class Deployment {
         return List.copyOf(members);
     }
 
-    List<SimulatedNode> members(int group) {
+    public List<SimulatedNode> members(int group) {
         return members.stream().filter(node -> node.group() == group).toList();
     }
 
-    void addMember(SimulatedNode node) {
+    public void addMember(SimulatedNode node) {
         members.add(node);
         membershipChangeCount++;
     }
 
-    void removeMember(SimulatedNode node) {
+    public void removeMember(SimulatedNode node) {
         members.remove(node);
         membershipChangeCount++;
     }

@@ -23,7 +23,7 @@ public record RandomChoices(RandomGenerator generator) {
     }
 
     /** Draws a log-uniform duration, so that each order of magnitude is equally likely. */
-    Duration millis(double min, double max) {
+    public Duration millis(double min, double max) {
         return Duration.ofNanos((long) (1e6 * min * StrictMath.pow(max / min, generator.nextDouble())));
     }
 }

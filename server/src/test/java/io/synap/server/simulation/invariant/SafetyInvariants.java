@@ -72,6 +72,12 @@ public final class SafetyInvariants {
         sampleAll();
     }
 
+    /** Forgets the terms and the data of a group whose members are all down, because a recovery starts another Raft log. */
+    public void onGroupLost(int group) {
+        leaders.remove(group);
+        samples.keySet().removeIf(key -> key.group() == group);
+    }
+
     public int electionCount() {
         return electionCount;
     }
@@ -94,8 +100,10 @@ public final class SafetyInvariants {
     }
 
     private void checkLeader(SimulatedNode node, ServerProbe probe, Shard shard) {
-        Leader leader =
-                new Leader(node, probe.leaderTerm(), probe.data().groups().servedShards());
+        // Until a group has joined, it serves the shards of a cluster of its own.
+        boolean hasJoined = probe.data().groups().ownGroup() == node.group();
+        Leader leader = new Leader(
+                node, probe.leaderTerm(), hasJoined ? probe.data().groups().servedShards() : 0);
         Leader previous = leaders.get(node.group());
         if (previous == null || leader.term() > previous.term()) {
             electionCount++;

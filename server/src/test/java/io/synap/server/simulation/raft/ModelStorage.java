@@ -72,6 +72,23 @@ record ModelStorage(RaftModel model, FileStore files, Path directory) implements
     }
 
     @Override
+    public void readEntriesAfter(long index, RaftProvider.EntrySink sink) throws IOException {
+        ModelLog<LogEntryProto> log = load().log;
+        for (long next = Math.max(index, log.baseIndex()) + 1; next <= log.lastIndex(); next++) {
+            sink.accept(root(), log.get(next).content());
+        }
+    }
+
+    /** The model never damages a log. */
+    @Override
+    public void ensureEndsAt(long term, long index) {}
+
+    @Override
+    public void reset(RaftGroupId id) throws IOException {
+        var _ = format(id);
+    }
+
+    @Override
     public long lastPurgeableIndex(long retainedBytes, long retainedEntries) {
         try {
             return load().flushIndex - model.scaleRetention(retainedEntries);
