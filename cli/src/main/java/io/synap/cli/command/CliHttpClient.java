@@ -22,6 +22,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.BiConsumer;
@@ -90,6 +91,14 @@ public final class CliHttpClient {
             request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(body));
         }
         return send(invocation, request, path, timeout, statusCheckingReader(method));
+    }
+
+    /** Posts JSON to one server, whatever {@code --server} says, and parses the JSON response. */
+    public static Value post(CliInvocation invocation, String server, String path, Value body, Duration timeout) {
+        HttpRequest.Builder request = HttpRequest.newBuilder()
+                .header("Content-Type", "application/json")
+                .POST(BodyPublishers.ofString(JsonValueFormatter.of(body)));
+        return parseJson(sendTo(List.of(server), invocation, request, path, timeout, statusCheckingReader("POST")));
     }
 
     /** Posts bytes with {@code Expect: 100-continue}, and parses the JSON response. */
@@ -235,7 +244,17 @@ public final class CliHttpClient {
             String path,
             Duration timeout,
             BodyReader<T> reader) {
-        ServerAddress address = ServerAddress.firstListening(invocation.servers());
+        return sendTo(invocation.servers(), invocation, request, path, timeout, reader);
+    }
+
+    private static <T> T sendTo(
+            List<String> servers,
+            CliInvocation invocation,
+            HttpRequest.Builder request,
+            String path,
+            Duration timeout,
+            BodyReader<T> reader) {
+        ServerAddress address = ServerAddress.firstListening(servers);
         CliClientCache.validateTlsFiles(invocation.tls());
         try {
             return exchange(

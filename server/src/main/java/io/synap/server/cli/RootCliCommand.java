@@ -53,6 +53,12 @@ public final class RootCliCommand {
         CliCommandRegistry.addToGroup(commandLine, "config", ConfigCheckCommand::new);
         CliCommandRegistry.addToGroup(commandLine, "cluster", LocalClusterCommand::new);
         CliCommandRegistry.addToGroup(commandLine, "cluster", ClusterRecoverCommand::new);
+        CliCommandRegistry.addToGroup(
+                commandLine,
+                "cluster",
+                () -> new CommandLine(ClusterPromoteCommand.command().toSpec(context, List.of()))
+                        .setOut(commandLine.getOut())
+                        .setErr(commandLine.getErr()));
         Optional<String> undecodable = ArgumentEncodingCheck.findUndecodable(arguments);
         if (undecodable.isPresent()) {
             return FatalErrorReporter.print(

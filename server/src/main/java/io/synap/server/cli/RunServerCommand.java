@@ -46,7 +46,7 @@ final class RunServerCommand implements Callable<Integer> {
         CompilerThreadPriority.lowerIfConfigured();
         SynapServer server = start(loaded);
         running = server;
-        RetainedHeapLimit.watch(loaded.config().cluster().enabled(), RequestHeapBudget.GLOBAL::reservedBytes);
+        RetainedHeapLimit.watch(server.isClusterMember(), RequestHeapBudget.GLOBAL::reservedBytes);
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         LoggingSetup.started();
@@ -77,6 +77,9 @@ final class RunServerCommand implements Callable<Integer> {
             running = null;
             SynapServer server = closedServer.startAgain();
             running = server;
+            if (server.isClusterMember() && !closedServer.isClusterMember()) {
+                RetainedHeapLimit.watch(/* isMember= */ true, RequestHeapBudget.GLOBAL::reservedBytes);
+            }
             LOG.info("{}, after a restart within the process", server.describe());
         }
         return !stopping;

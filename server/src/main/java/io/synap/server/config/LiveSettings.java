@@ -299,6 +299,18 @@ public final class LiveSettings {
                 SettingCatalogue.INSTANCE.build(allValues, SynapConfig.class), local.origins(), source, pending);
     }
 
+    /**
+     * Replaces some settings before a start, whether or not they are live.
+     *
+     * @throws ConfigException if the result has conflicts
+     */
+    public static LoadedConfig override(LoadedConfig base, Map<String, Object> values, String origin) {
+        Map<String, String> origins = new HashMap<>();
+        values.keySet().forEach(path -> origins.put(path, origin));
+        LoadedConfig merged = mergeAndValidate(base, values, origins, new ArrayList<>());
+        return new LoadedConfig(merged.config(), merged.origins(), base.source(), base.pending());
+    }
+
     private static LoadedConfig withValidatedChanges(LoadedConfig base, Map<String, String> changes, String origin) {
         if (changes.isEmpty()) {
             return base;

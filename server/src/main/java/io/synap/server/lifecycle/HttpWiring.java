@@ -10,6 +10,7 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.discovery.PendingGroupRule;
 import io.synap.server.cluster.membership.ClusterAdmin;
+import io.synap.server.cluster.promotion.ReplicaPromotion;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.HttpConfig;
@@ -102,6 +103,7 @@ final class HttpWiring implements ServerAdmin {
     private final PubSubService pubSub;
     private final RespServer resp;
     private final ReplicationAdmin replication;
+    private final ReplicaPromotion promotion;
 
     /** Null outside a cluster. */
     private final @Nullable ClusterAdmin cluster;
@@ -119,10 +121,12 @@ final class HttpWiring implements ServerAdmin {
             PubSubService pubSub,
             RespServer resp,
             ReplicationAdmin replication,
+            ReplicaPromotion promotion,
             @Nullable RaftGroupClient group,
             GridWiring grid) {
         this.grid = grid;
         this.replication = replication;
+        this.promotion = promotion;
         this.cluster =
                 group == null ? null : new ClusterAdmin(group, config.cluster().node(), storage.node());
         this.clusterReadiness =
@@ -478,6 +482,11 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public ReplicationAdmin replication() {
         return replication;
+    }
+
+    @Override
+    public ReplicaPromotion promotion() {
+        return promotion;
     }
 
     @Override

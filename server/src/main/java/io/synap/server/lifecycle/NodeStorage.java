@@ -29,6 +29,7 @@ import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
+import io.synap.server.cluster.promotion.PromotionApplier;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.DirectMemory;
@@ -135,7 +136,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         SecureRandom random = new SecureRandom();
         String configuredPrimary = config.replication().follow().orElse("");
         ReplicaOfState replicaOf = persistenceConfig.enabled()
-                ? ReplicaOfState.load(files, persistenceConfig.dir(), configuredPrimary)
+                ? PromotionApplier.loadReplicaOfState(files, persistenceConfig.dir(), configuredPrimary)
                 : new ReplicaOfState(
                         "", configuredPrimary, /* replacesUnrelatedData= */ false, ShardSequenceVector.ZERO);
         long hashSeed = loadOrCreateHashSeed(config, files, random);
@@ -153,6 +154,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                             platform.wallClock(),
                             random)
                     : null;
+            if (persistence != null) {
+                PromotionApplier.applyIfCommitted(persistence, engine, hashSeed);
+            }
             if (persistence != null && replicaOf.isPrimary() && bootstrapsWithData(config, files)) {
                 forkAfterDataLoss(persistence, ShardSequenceVector.of(engine::sequence));
             }

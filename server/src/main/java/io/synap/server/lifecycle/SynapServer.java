@@ -7,6 +7,8 @@ import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.membership.ClockCorrectionStore;
 import io.synap.server.cluster.membership.ReplicatedSettingsStore;
+import io.synap.server.cluster.promotion.CommittedPromotion;
+import io.synap.server.cluster.promotion.ReplicaPromotion;
 import io.synap.server.cluster.replica.ReplicationMetrics;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ConfigException;
@@ -193,7 +195,8 @@ public final class SynapServer {
 
     /** @param followsFullSync whether the previous instance in this process was a member in a full sync, or a spare */
     private static SynapServer startQuarantiningDamagedData(
-            LoadedConfig loaded, ServerPlatform platform, boolean followsFullSync) throws IOException {
+            LoadedConfig configured, ServerPlatform platform, boolean followsFullSync) throws IOException {
+        LoadedConfig loaded = CommittedPromotion.settingsFor(configured, platform.files());
         try {
             return start(loaded, List.of(), TracingWiring.start(System.getenv()), platform, followsFullSync);
         } catch (IOException | CompletionException e) {
@@ -225,7 +228,7 @@ public final class SynapServer {
             throws IOException {
         SynapServer server;
         try {
-            server = create(loaded, tracing, platform);
+            server = create(CommittedPromotion.settingsFor(loaded, platform.files()), tracing, platform);
         } catch (Throwable e) {
             tracing.close();
             throw e;
@@ -311,6 +314,7 @@ public final class SynapServer {
                 pubSub,
                 respServer,
                 replicationService,
+                createPromotion(replicationService),
                 group,
                 grid);
         wiring.scheduleReadinessChecks(vertx);
@@ -347,6 +351,10 @@ public final class SynapServer {
                 tls.peers(),
                 this::clientPorts,
                 this::requestRestart);
+    }
+
+    private ReplicaPromotion createPromotion(ReplicationService replicationService) {
+        return new ReplicaPromotion(config, storage.node(), storage.persistence(), replicationService, platform.raft());
     }
 
     /** The RESP server is created even if its port is disabled, because other transports use its handlers. */
@@ -517,6 +525,11 @@ public final class SynapServer {
         return line.append(" data=")
                 .append(config.persistence().enabled() ? config.persistence().dir() : "memory")
                 .toString();
+    }
+
+    /** Whether the server is a cluster member, by its settings or after a promotion. */
+    public boolean isClusterMember() {
+        return config.cluster().enabled();
     }
 
     /** The port of HTTP and WebSocket; 0 if it is disabled. */

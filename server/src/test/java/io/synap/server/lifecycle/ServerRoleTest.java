@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ServerRoleTest {
     /** Commands that change the role. Other tests cover them. */
     private static final Set<String> CHANGE_ROLE =
-            Set.of("REPLICAOF", "SLAVEOF", "replication.follow", "replication.promote");
+            Set.of("REPLICAOF", "SLAVEOF", "replication.follow", "replication.promote", "replication.promote_group");
 
     private static final String READ_ONLY = "You can't write against a read only replica; the primary is 10.0.0.1:6379";
     private static final String STARTING = "Synap is loading the dataset in memory";

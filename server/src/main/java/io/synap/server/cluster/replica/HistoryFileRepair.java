@@ -20,6 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -214,6 +215,23 @@ final class HistoryFileRepair {
             }
         } finally {
             connector = null;
+        }
+    }
+
+    /** Asks a server that is not one of the sources for all missing files, once and on the calling thread. */
+    void fetchMissingFrom(PeerAddress address) {
+        List<List<HistoryFileId>> batches = store.missingOrDamagedFiles().stream()
+                .gather(Gatherers.windowFixed(FILES_PER_ATTEMPT))
+                .toList();
+        try {
+            for (int i = 0; i < batches.size() && !closed; i++) {
+                try (PrimaryConnector client =
+                        new PrimaryConnector(dependencies.vertx(), dependencies.tls(), address)) {
+                    fetcher.fetch(client.connect(), dependencies.secret(), batches.get(i));
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("history files cannot be fetched from {}: {}", address, e.getMessage());
         }
     }
 

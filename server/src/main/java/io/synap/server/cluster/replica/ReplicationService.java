@@ -86,6 +86,8 @@ public final class ReplicationService implements ReplicationAdmin {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
     private static final ClientPorts NO_PORTS = new ClientPorts(0, 0);
+    private static final String DETACHED_PROBLEM =
+            "'./synap cluster promote' has detached this replica; repeat that command, or './synap replica follow'";
 
     private final Dependencies dependencies;
     private final DataNode node;
@@ -108,6 +110,9 @@ public final class ReplicationService implements ReplicationAdmin {
 
     private volatile String sourceToken = "";
 
+    /** See {@link #detach}. Written under this object's lock, or before the start. */
+    private volatile boolean isDetached;
+
     /** Set by {@link #closePrimaryLinkAndRepair} when the server stops or is about to restart in another role. Guarded by this. */
     private boolean closed;
 
@@ -128,7 +133,15 @@ public final class ReplicationService implements ReplicationAdmin {
     /** Opens the replication port, and connects to the primary if this server is a replica. */
     public void start() throws IOException {
         listener.start();
-        connectToPrimaryIfReplica();
+        ReplicationStorage storage = dependencies.persistence().storage();
+        isDetached = storage != null
+                && !dependencies.isMember()
+                && DetachedMarker.exists(storage.files(), storage.directory());
+        if (isDetached) {
+            LOG.warn("{}", DETACHED_PROBLEM);
+        } else {
+            connectToPrimaryIfReplica();
+        }
         if (repair != null && !dependencies.isMember()) {
             repair.start(new HistoryFileSources.Primary(dependencies.persistence()));
         }
@@ -262,6 +275,15 @@ public final class ReplicationService implements ReplicationAdmin {
         if (node.role() == ReplicationRole.PRIMARY) {
             return null;
         }
+        if (isDetached) {
+            return new PrimaryStatus(
+                    dependencies.persistence().replicaOfState().primary(),
+                    PrimaryStatus.Stage.CONNECTING,
+                    DETACHED_PROBLEM,
+                    /* copiedBytes= */ 0,
+                    /* copyBytes= */ 0,
+                    /* silentMillis= */ -1);
+        }
         String address = node.primaryAddress();
         return address == null
                 ? new PrimaryStatus(
@@ -356,7 +378,7 @@ public final class ReplicationService implements ReplicationAdmin {
     private boolean probeAndStoreReplicaRole(ReplicationStorage storage, PeerAddress address, boolean replace)
             throws IOException {
         ReplicaOfState current = dependencies.persistence().replicaOfState();
-        if (current.primary().equals(address.toString()) && !replace) {
+        if (current.primary().equals(address.toString()) && !replace && !isDetached) {
             return false;
         }
         ReplicaOfState nextState = current.withPrimary(address.toString(), replace);
@@ -401,6 +423,9 @@ public final class ReplicationService implements ReplicationAdmin {
             state = state.afterFullSync(state.completeAt().min(persistence.applied()));
         }
         persistence.storeReplicaOfState(state.withPrimary(address, replace));
+        ReplicationStorage storage = Objects.requireNonNull(persistence.storage());
+        DetachedMarker.delete(storage.files(), storage.directory());
+        isDetached = false;
     }
 
     private static SynapException cannotFollowError(PeerAddress address, IOException reason) {
@@ -422,18 +447,13 @@ public final class ReplicationService implements ReplicationAdmin {
         if (node.role() == ReplicationRole.PRIMARY) {
             return false;
         }
-        if (link == null || persistence == null || node.role() != ReplicationRole.REPLICA) {
+        if ((link == null && !isDetached) || persistence == null || node.role() != ReplicationRole.REPLICA) {
             throw new SynapException(
                     ErrorCode.STARTING,
                     "the copy of the primary's data is not complete, so this server cannot replace it; the folder"
                             + " replaced or damaged-… in its data folder has the data that it had before, if any");
         }
-        link.close();
-        if (closed || node.role() != ReplicationRole.REPLICA) {
-            // The link may have started a full sync just before it closed.
-            dependencies.restart().run();
-            throw new SynapException(ErrorCode.STARTING, "a copy of the primary's data arrives; try again later");
-        }
+        closeLinkOfCompleteCopy();
         listener.setPaused(true);
         try {
             LOG.info(
@@ -453,6 +473,72 @@ public final class ReplicationService implements ReplicationAdmin {
             dependencies.restart().run();
             throw e;
         }
+    }
+
+    private synchronized void closeLinkOfCompleteCopy() {
+        PrimaryLink link = primaryLink;
+        if (link != null) {
+            link.close();
+        }
+        if (closed || node.role() == ReplicationRole.LOADING) {
+            // The link may have started a full sync just before it closed.
+            dependencies.restart().run();
+            throw new SynapException(ErrorCode.STARTING, "a copy of the primary's data arrives; try again later");
+        }
+    }
+
+    /**
+     * Stops following the primary, also across restarts, but keeps the role. What has arrived is durable afterwards.
+     * {@link #follow} and {@link #promote} end this state. It blocks.
+     */
+    public synchronized void detach() throws IOException {
+        ReplicationStorage storage =
+                Objects.requireNonNull(dependencies.persistence().storage());
+        closeLinkOfCompleteCopy();
+        try {
+            storage.log().awaitSynced(storage.log().appended());
+            DetachedMarker.write(storage.files(), storage.directory());
+        } catch (IOException e) {
+            // Restart in the state that the data folder records.
+            dependencies.restart().run();
+            throw e;
+        }
+        isDetached = true;
+        primaryLink = null;
+    }
+
+    /** Asks the servers at these replication addresses for the history files that are missing here. It blocks. */
+    public void fetchMissingHistoryFiles(List<String> addresses) {
+        addresses.stream().map(PeerAddress::parse).forEach(Objects.requireNonNull(repair)::fetchMissingFrom);
+    }
+
+    /** Stores a role that takes effect at the next start. */
+    @FunctionalInterface
+    public interface RoleWriter {
+        void write() throws IOException;
+    }
+
+    /** Stores another role of a {@linkplain #detach detached} server, and restarts it. No role change can interleave. */
+    public CompletionStage<Boolean> restartAfter(RoleWriter writer) {
+        return runRoleChangeAsync(/* restarts= */ true, _ -> storeRoleOfDetachedServer(writer));
+    }
+
+    private synchronized boolean storeRoleOfDetachedServer(RoleWriter writer) throws IOException {
+        if (closed) {
+            throw new SynapException(ErrorCode.STARTING, "the server restarts, because its role has changed");
+        }
+        if (!isDetached) {
+            throw new SynapException(ErrorCode.CLUSTER_REFUSED, "it is not detached from its primary");
+        }
+        try {
+            writer.write();
+        } catch (IOException e) {
+            // Restart in the role that the data folder records.
+            dependencies.restart().run();
+            throw e;
+        }
+        closePrimaryLinkAndRepair();
+        return true;
     }
 
     /**

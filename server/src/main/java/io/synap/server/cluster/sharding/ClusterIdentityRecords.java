@@ -2,6 +2,7 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.raft.ClusterMember;
+import io.synap.server.core.node.DataNode;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -41,7 +42,16 @@ public final class ClusterIdentityRecords {
                             .toList());
         }
         UUID clusterId = UUID.nameUUIDFromBytes((backupId + members).getBytes(StandardCharsets.UTF_8));
-        ClusterTopology topology = new ClusterTopology(clusterId.toString(), self, groups.size(), members);
+        return of(new ClusterTopology(clusterId.toString(), self, groups.size(), members));
+    }
+
+    /** Returns the records with which a group starts in the cluster of this topology. */
+    public static Map<String, Bytes> of(ClusterTopology topology) {
         return Map.of(ClusterTopology.RECORD, Bytes.utf8(topology.encode()));
+    }
+
+    /** Returns the topology in a node's data, also if the node is a replica. */
+    public static ClusterTopology topologyOf(DataNode node) {
+        return ClusterTopology.of(ShardGroupNameRegistry.readRecord(node, ClusterTopology.RECORD));
     }
 }

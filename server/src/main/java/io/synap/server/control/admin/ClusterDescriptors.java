@@ -46,6 +46,11 @@ public final class ClusterDescriptors {
     static final Field DRY_RUN = flag("dry_run", "Return the plan, and migrate nothing.");
     static final Field ADDRESS = string("address", "The host and the port for replication.");
     static final Field REPLACE = flag("replace", "Discard data that the primary does not have.");
+    static final Field PROMOTION_STEP = string("step", "The step; the first two change nothing.")
+            .oneOf("inspect", "check", "detach", "fetch", "commit");
+    static final Field HISTORY_SOURCES =
+            array("sources", JsonType.STRING, "For fetch: the replication addresses that may have history files.");
+    static final Field PROMOTION_PLAN = string("plan", "For commit: the plan, in an internal format.");
 
     // Response fields.
     private static final Field LEADER = string("leader", "The name of the leader; empty if there is none.");
@@ -255,6 +260,18 @@ public final class ClusterDescriptors {
     static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Promotes the server to primary.")
             .returns(ROLE, CHANGED)
             .route(CommandRoute.post("/api/v1/replication/promote"));
+    static final CommandSpec REPLICATION_PROMOTE_GROUP = ALL.admin(
+                    "replication.promote_group", "Runs one step of 'synap cluster promote' on a group's replica.")
+            .takes(
+                    PROMOTION_STEP,
+                    optional(
+                            NODE.about("For check: the member that the replica becomes, as name@host:port."),
+                            HISTORY_SOURCES,
+                            PROMOTION_PLAN))
+            .returns(
+                    string("stage", "How far the server is.").oneOf("replica", "committed", "serving"),
+                    string("report", "After inspect: the state of the server, in an internal format."))
+            .route(CommandRoute.post("/api/v1/replication/promote-group"));
 
     private ClusterDescriptors() {}
 }

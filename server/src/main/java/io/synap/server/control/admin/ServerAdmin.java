@@ -2,6 +2,7 @@ package io.synap.server.control.admin;
 
 import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.membership.ClusterAdmin;
+import io.synap.server.cluster.promotion.ReplicaPromotion;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.core.security.OperationRequester;
 import java.util.List;
@@ -74,6 +75,8 @@ public interface ServerAdmin {
     void resetSlowLog();
 
     ReplicationAdmin replication();
+
+    ReplicaPromotion promotion();
 
     /**
      * Returns the cluster's admin operations.

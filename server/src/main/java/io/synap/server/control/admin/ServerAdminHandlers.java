@@ -33,6 +33,7 @@ public final class ServerAdminHandlers {
                 .add(ServerCommandDescriptors.SLOWLOG_RESET, this::resetSlowLog)
                 .add(ServerCommandDescriptors.COMMAND_LIST, this::commands);
         new ReplicationHandlers(admin.replication()).register(registry);
+        new PromotionHandlers(admin).register(registry);
         new ClusterHandlers(admin).register(registry);
     }
 

@@ -315,6 +315,7 @@ class CliCommandCoverageTest {
         replication.follow           replica follow
         replication.info             replica list
         replication.promote          replica promote
+        replication.promote_group    command
         slowlog.list                 slowlog get
         slowlog.reset                slowlog reset
         stream.ack                   stream group ack

@@ -192,6 +192,10 @@ public final class CommandSamples {
         replication.follow {'address':'nowhere'}
         replication.follow {'address':'127.0.0.1:1','replace':true}
         replication.promote {}
+        replication.promote_group {'step':'inspect'}
+        replication.promote_group {'step':'check','node':'n1@127.0.0.1:1'}
+        replication.promote_group {'step':'fetch','sources':[]}
+        replication.promote_group {'step':'commit','plan':'{}'}
         cluster.status {}
         cluster.drain {'node':'n1'}
         cluster.remove {'node':'n1'}

@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.membership.ClusterAdmin;
+import io.synap.server.cluster.promotion.ReplicaPromotion;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.cluster.replica.StubReplicationAdmin;
 import io.synap.server.control.admin.ServerAdmin;
@@ -111,6 +112,11 @@ final class FakeAdmin implements ServerAdmin {
     @Override
     public List<String> memberAddresses() {
         return List.of();
+    }
+
+    @Override
+    public ReplicaPromotion promotion() {
+        throw new SynapException(ErrorCode.NOT_SUPPORTED);
     }
 
     @Override
