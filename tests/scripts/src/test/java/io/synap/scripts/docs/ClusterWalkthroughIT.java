@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the manual's commands that start three members, add a shard group, and restore a copy of both groups. */
+/** Runs the manual's commands that start three members, add a shard group, restore a copy of both groups, and promote a region. */
 @Tag("nightly")
 final class ClusterWalkthroughIT {
     private static final Pattern BACKGROUND = Pattern.compile("(.+) >(\\w+\\.log) 2>&1 &");
@@ -25,7 +25,7 @@ final class ClusterWalkthroughIT {
     private static final String OMITTED_LINES = "\n…\n";
 
     /** The pages count the ports of their servers upwards from these. */
-    private static final List<Integer> FIRST_PORTS = List.of(15500, 6380, 15701, 16500, 7380, 16701);
+    private static final List<Integer> FIRST_PORTS = List.of(15500, 6380, 15601, 15701, 16500, 7380, 16701);
 
     private static final int SERVERS_MAX = 6;
 
@@ -38,17 +38,26 @@ final class ClusterWalkthroughIT {
 
     @Test
     void documentedClusterGrowsToTwoGroupsAndIsRestoredBesideItself() throws IOException {
+        ShellTranscriptChecker terminal = openTerminal();
+        run(terminal, section("docs/operations/cluster.md", "## Start three members", "## Machines"));
+        run(terminal, section("docs/operations/backup.md", "### A restore drill", "### Restore it anywhere"));
+
+        assertThat(servers).hasSize(8).allMatch(Process::isAlive);
+    }
+
+    @Test
+    void documentedReplicasOfTwoGroupsBecomeAnIndependentCluster() throws IOException {
+        run(openTerminal(), section("docs/operations/second-region.md", "## A drill", "## Prepare the replicas"));
+        assertThat(servers).hasSize(4).allMatch(Process::isAlive);
+    }
+
+    private static ShellTranscriptChecker openTerminal() throws IOException {
         Path folder = DocsTestServer.withLauncher(
                 Files.createTempDirectory(Files.createDirectories(Path.of("target")), "walkthrough")
                         .toAbsolutePath());
         Map<Integer, Integer> ports = freePorts();
         BashRunner shell = new BashRunner(folder, Map.of("SYNAP_SERVER", "127.0.0.1:" + ports.get(15500)));
-        ShellTranscriptChecker terminal = new ShellTranscriptChecker(shell, ports);
-
-        run(terminal, section("docs/operations/cluster.md", "## Start three members", "## Machines"));
-        run(terminal, section("docs/operations/backup.md", "### A restore drill", "### Restore it anywhere"));
-
-        assertThat(servers).hasSize(8).allMatch(Process::isAlive);
+        return new ShellTranscriptChecker(shell, ports);
     }
 
     private static Map<Integer, Integer> freePorts() throws IOException {
