@@ -124,8 +124,7 @@ public final class ClusterQuorumRecovery implements Closeable {
      * @throws IOException if a former member is running, because it may have a longer log, be part of a quorum, or be
      *     recovered already
      */
-    public Plan verifyMembersDownAndPlan(RaftGroupClient.@Nullable Tls tls, List<String> assumedDown)
-            throws IOException {
+    public Plan verifyMembersDownAndPlan(@Nullable RaftTls tls, List<String> assumedDown) throws IOException {
         RaftLogTail.Summary tail =
                 RaftLogTail.read(files, directory, persistence.recovery().sequences(), _ -> {});
         long time =

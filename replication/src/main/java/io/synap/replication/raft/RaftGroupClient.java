@@ -5,7 +5,6 @@ import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import io.synap.replication.raft.v1.MembershipProtos.TransferRequest;
 import io.synap.replication.scheduler.ClusterScheduler;
-import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -42,13 +41,6 @@ import org.slf4j.LoggerFactory;
  * is a non-voting standby server. Thread-safe; the RPCs block.
  */
 public final class RaftGroupClient {
-    /**
-     * Certificates for the connections between members, in PEM files.
-     *
-     * @param authorities the CA certificates that signed the members' certificates
-     */
-    public record Tls(File key, File certificate, File authorities) {}
-
     /** The bootstrap stage of a server's cluster. */
     public enum BootstrapStage {
         /** The server belongs to no cluster. */
@@ -77,36 +69,33 @@ public final class RaftGroupClient {
      */
     private static final TimeDuration CHANGE_TIMEOUT = TimeDuration.valueOf(10, TimeUnit.SECONDS);
 
-    private final @Nullable Tls tls;
+    private final @Nullable RaftTls tls;
     private final ClusterScheduler scheduler;
     private final RaftProvider provider;
     private final RaftProvider.Clients clientFactory;
-    private final TlsFailureLogger tlsFailures;
     private final RaftClientPool pool = new RaftClientPool();
     private final BootstrapGuard bootstrapGuard = new BootstrapGuard();
     private volatile RaftGroup raftGroup;
 
     /** Creates a client that uses Ratis and the system's clock. */
-    public RaftGroupClient(List<ClusterMember> members, @Nullable Tls tls) {
+    public RaftGroupClient(List<ClusterMember> members, @Nullable RaftTls tls) {
         this(members, tls, ClusterScheduler.system(), RaftProvider.RATIS);
     }
 
     /** Creates a client. A {@link RaftNode} that is started with it uses the same scheduler and provider. */
     public RaftGroupClient(
-            List<ClusterMember> members, @Nullable Tls tls, ClusterScheduler scheduler, RaftProvider provider) {
-        this(members, tls, scheduler, provider, provider.newClients(tls), new TlsFailureLogger());
+            List<ClusterMember> members, @Nullable RaftTls tls, ClusterScheduler scheduler, RaftProvider provider) {
+        this(members, tls, scheduler, provider, provider.newClients(tls));
     }
 
     private RaftGroupClient(
             List<ClusterMember> members,
-            @Nullable Tls tls,
+            @Nullable RaftTls tls,
             ClusterScheduler scheduler,
             RaftProvider provider,
-            RaftProvider.Clients clientFactory,
-            TlsFailureLogger logger) {
+            RaftProvider.Clients clientFactory) {
         this.scheduler = scheduler;
         this.provider = provider;
-        this.tlsFailures = logger;
         this.tls = tls;
         this.clientFactory = clientFactory;
         // The random id becomes the cluster id only if this server bootstraps the cluster. Otherwise it is a
@@ -249,19 +238,24 @@ public final class RaftGroupClient {
     }
 
     @Nullable
-    Tls tls() {
+    RaftTls tls() {
         return tls;
     }
 
     /**
      * Sends an RPC to this server itself, so that a warning is logged if the other members would refuse its
-     * certificate.
+     * certificate. {@link RaftTls#checkOwnCertificate} repeats this after each renewal.
      */
     public void warnIfOwnCertificateRefused(ClusterMember self) {
+        if (tls != null) {
+            tls.addOwnCertificateCheck(() -> callSelf(self));
+            callSelf(self);
+        }
+    }
+
+    private void callSelf(ClusterMember self) {
         try {
-            if (tls != null) {
-                var _ = newClientFor(List.of(self)).discoverAndAdoptCluster(self);
-            }
+            var _ = newClientFor(List.of(self)).discoverAndAdoptCluster(self);
         } catch (IOException e) {
             LOG.debug("this server does not answer itself", e);
         }
@@ -323,7 +317,7 @@ public final class RaftGroupClient {
 
     /** Creates a client for other members that shares this client's certificates. */
     public RaftGroupClient newClientFor(List<ClusterMember> members) {
-        return new RaftGroupClient(members, tls, scheduler, provider, clientFactory, tlsFailures);
+        return new RaftGroupClient(members, tls, scheduler, provider, clientFactory);
     }
 
     /** Fetches the spares, and the voters in a full sync, that send heartbeats to this leader. */
@@ -545,22 +539,25 @@ public final class RaftGroupClient {
     }
 
     private <T> T call(String name, TimeDuration timeout, ClientRpc<T> rpc) throws IOException {
-        // The target includes the address, because members of other groups can have the same name.
-        String target = name;
+        ClusterMember target = null;
         try {
-            target = member(name).toString();
+            target = member(name);
             // The timeout is a property of the client, so only clients with the default timeout are pooled. Others use
             // an unopened pool, which closes the client after the call.
             RaftClientPool clients = timeout.equals(RPC_TIMEOUT) ? pool : new RaftClientPool();
-            T response = clients.call(raftGroup, member(name).id(), () -> newRatisClient(name, timeout), rpc);
-            tlsFailures.onResponse(target);
-            return response;
+            return clients.call(raftGroup, target.id(), () -> newRatisClient(name, timeout), rpc);
         } catch (IOException e) {
-            tlsFailures.onFailure(target, e);
+            logTlsFailure(target, e);
             throw e;
         } catch (RuntimeException e) { // The gRPC transport reports some failures as unchecked exceptions.
-            tlsFailures.onFailure(target, e);
+            logTlsFailure(target, e);
             throw new IOException(name + " does not answer", e);
+        }
+    }
+
+    private void logTlsFailure(@Nullable ClusterMember target, Exception failure) {
+        if (tls != null && target != null) {
+            tls.failures().onOutboundFailure(target.host(), target.port(), failure);
         }
     }
 

@@ -99,7 +99,7 @@ public interface RaftProvider {
     /** Creates a server that is not yet started. */
     RaftServer newServer(ServerOptions options) throws IOException;
 
-    Clients newClients(RaftGroupClient.@Nullable Tls tls);
+    Clients newClients(@Nullable RaftTls tls);
 
     Storage storage(FileStore files, Path directory);
 

@@ -19,7 +19,11 @@ final class RatisProvider implements RaftProvider {
 
     @Override
     public RaftServer newServer(ServerOptions options) throws IOException {
-        Parameters parameters = new RaftClientFactory(options.groupClient().tls()).parameters();
+        Parameters parameters = new Parameters();
+        RaftTls tls = options.groupClient().tls();
+        if (tls != null) {
+            parameters.put(RaftTransport.TLS, tls, RaftTls.class);
+        }
         parameters.put(RaftTransport.GUARD, options.termGuard(), RaftTermGuard.class);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
@@ -36,7 +40,7 @@ final class RatisProvider implements RaftProvider {
     }
 
     @Override
-    public Clients newClients(RaftGroupClient.@Nullable Tls tls) {
+    public Clients newClients(@Nullable RaftTls tls) {
         return new RaftClientFactory(tls)::create;
     }
 

@@ -1,8 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.replication.raft.RaftGroupClient;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /** The section {@code tls}: encrypted connections. */
 @ConfigSection("TLS, with certificates from PEM files. The server reads changed files without a restart.")
@@ -13,7 +11,7 @@ public record TlsConfig(
         @Setting(value = "false", about = "Use TLS on the Redis protocol port.")
         boolean resp,
 
-        @Setting(value = "false", about = "Use TLS between a primary and its replicas.")
+        @Setting(value = "false", about = "Use TLS between cluster members, and between a primary and its replicas.")
         boolean replication,
 
         @Setting(
@@ -34,15 +32,10 @@ public record TlsConfig(
 
         @Setting(
                 value = "./tls/servers.crt",
-                about = "File with the CA certificates that sign the primary's certificate, for replicas.")
+                about = "File with the CA certificates that sign the certificates of members, or of the primary.")
         Path primaryCa) {
     /** Whether any port uses TLS. */
     public boolean isUsed() {
         return http || resp || replication;
-    }
-
-    /** The certificates for the connections between members; null for none. */
-    public RaftGroupClient.@Nullable Tls raftTls() {
-        return replication ? new RaftGroupClient.Tls(key.toFile(), certificate.toFile(), primaryCa.toFile()) : null;
     }
 }

@@ -5,6 +5,7 @@ import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberDataQuarantine;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.raft.RaftTls;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
 import io.synap.replication.scheduler.ClusterScheduler;
@@ -29,6 +30,7 @@ import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.metrics.RequestMetricSource;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.tls.CertificateReloader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -88,13 +90,14 @@ public final class ClusterWiring {
      *
      * @throws ConfigException if the member list is invalid
      */
-    static @Nullable RaftGroupClient group(SynapConfig config, ServerPlatform platform, ClusterScheduler scheduler)
+    static @Nullable RaftGroupClient group(
+            SynapConfig config, ServerPlatform platform, ClusterScheduler scheduler, @Nullable RaftTls tls)
             throws IOException {
         if (!config.cluster().enabled()) {
             return null;
         }
         Function<List<ClusterMember>, RaftGroupClient> clients =
-                members -> new RaftGroupClient(members, config.tls().raftTls(), scheduler, platform.raft());
+                members -> new RaftGroupClient(members, tls, scheduler, platform.raft());
         if (config.isDiscovered()) {
             return GridWiring.clientForDiscoveredMembers(config, clients);
         }
@@ -249,8 +252,9 @@ public final class ClusterWiring {
      */
     static boolean quarantineDamagedData(SynapConfig config, Throwable failure, ServerPlatform platform)
             throws IOException {
+        RaftTls tls = config.cluster().enabled() ? CertificateReloader.loadRaftTls(config.tls()) : null;
         try (ClusterScheduler scheduler = platform.schedulers().get()) {
-            RaftGroupClient group = group(config, platform, scheduler);
+            RaftGroupClient group = group(config, platform, scheduler, tls);
             return group != null
                     && MemberDataQuarantine.quarantineForRejoin(
                             group,

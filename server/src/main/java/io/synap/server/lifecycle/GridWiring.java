@@ -2,6 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.raft.RaftTls;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.cluster.discovery.DiscoveredMembers;
 import io.synap.server.cluster.discovery.FounderDirectory;
@@ -47,14 +48,18 @@ final class GridWiring implements AutoCloseable {
     private final SynapConfig config;
     private final ServerPlatform platform;
 
+    /** Null without TLS between members. */
+    private final @Nullable RaftTls tls;
+
     /** Null if no grid is configured. */
     private final @Nullable SignedGrid grid;
 
     private volatile @Nullable PendingGroupRule pendingGroupRule;
 
-    private GridWiring(SynapConfig config, ServerPlatform platform, @Nullable SignedGrid grid) {
+    private GridWiring(SynapConfig config, ServerPlatform platform, @Nullable RaftTls tls, @Nullable SignedGrid grid) {
         this.config = config;
         this.platform = platform;
+        this.tls = tls;
         this.grid = grid;
     }
 
@@ -68,10 +73,10 @@ final class GridWiring implements AutoCloseable {
     }
 
     /** Starts the grid in the background. */
-    static GridWiring start(SynapConfig config, ServerPlatform platform) throws IOException {
+    static GridWiring start(SynapConfig config, ServerPlatform platform, @Nullable RaftTls tls) throws IOException {
         GridConfig settings = config.grid();
         if (!config.hasGrid()) {
-            return new GridWiring(config, platform, null);
+            return new GridWiring(config, platform, tls, null);
         }
         validateSecret(config);
         ClusterMember member = localMember(config);
@@ -82,7 +87,7 @@ final class GridWiring implements AutoCloseable {
                 self,
                 platform.gridTransports().create(settings, self));
         grid.start();
-        return new GridWiring(config, platform, grid);
+        return new GridWiring(config, platform, tls, grid);
     }
 
     static GridTransport createHazelcastTransport(GridConfig settings) {
@@ -110,7 +115,7 @@ final class GridWiring implements AutoCloseable {
     NodeStorage openStorage() throws IOException {
         DiscoveredMembers discovered = null;
         if (grid != null && config.isDiscovered() && storedMembers(config) == null) {
-            discovered = new GroupDiscovery(config.grid(), grid, config.tls().raftTls()).await();
+            discovered = new GroupDiscovery(config.grid(), grid, tls).await();
         }
         NodeStorage storage = NodeStorage.open(config, platform);
         if (grid != null) {
@@ -157,7 +162,7 @@ final class GridWiring implements AutoCloseable {
      */
     @Nullable
     RaftGroupClient createRaftGroupClient(ClusterScheduler scheduler) throws IOException {
-        RaftGroupClient group = ClusterWiring.group(config, platform, scheduler);
+        RaftGroupClient group = ClusterWiring.group(config, platform, scheduler, tls);
         if (group != null && grid != null && !config.isDiscovered()) {
             Path dataFolder = config.persistence().dir();
             group.bootstrapGuard().setDirectory(new FounderDirectory(grid, dataFolder));

@@ -68,7 +68,7 @@ final class ReplicationWiring {
         if (replicaOf.isPrimary() || !ReplicaOfState.wasReplica(files, directory)) {
             return false;
         }
-        TlsWiring tls = TlsWiring.load(config.tls());
+        TlsWiring tls = TlsWiring.load(config);
         Vertx vertx = EventLoopFactory.startForReplicas(config.server(), platform);
         try {
             return new ReplicaDataQuarantine(vertx, tls.peers(), secret(config.replication()), platform.wallClock())

@@ -245,13 +245,16 @@ public final class SynapServer {
     private static SynapServer create(LoadedConfig loaded, TracingWiring tracing, ServerPlatform platform)
             throws IOException {
         EventLoopFactory.ensureCapacity(loaded.config());
-        TlsWiring tls = TlsWiring.load(loaded.config().tls());
-        GridWiring grid = GridWiring.start(loaded.config(), platform);
+        TlsWiring tls = TlsWiring.load(loaded.config());
+        GridWiring grid = GridWiring.start(loaded.config(), platform, tls.raft());
         NodeStorage storage = null;
         try {
+            // A node with a wrong certificate waits for its discovery until the files are corrected.
+            tls.watch();
             storage = grid.openStorage();
             return new SynapServer(loaded, tls, tracing, grid, storage, platform);
         } catch (Throwable e) {
+            tls.close();
             grid.close();
             if (storage != null) {
                 storage.close();
@@ -266,12 +269,12 @@ public final class SynapServer {
      * @throws IOException if a server could not start with them
      */
     public static void check(SynapConfig config) throws IOException {
-        TlsWiring.load(config.tls()).close();
+        TlsWiring.load(config).close();
         AccountWiring.check(config);
         LoggingSetup.check(config.logging());
         var _ = ReplicationWiring.secret(config.replication());
         GridWiring.validateSecret(config);
-        var _ = ClusterWiring.group(config, ServerPlatform.ofMachine(), ClusterScheduler.system());
+        var _ = ClusterWiring.group(config, ServerPlatform.ofMachine(), ClusterScheduler.system(), /* tls= */ null);
         var _ = PerformanceWiring.dsn(config.performance(), System.getenv());
     }
 
@@ -338,7 +341,6 @@ public final class SynapServer {
         if (group != null) {
             joinCluster(group, replicationService, authenticator, auditLog, settings, respServices);
         }
-        tls.watch();
     }
 
     private ReplicationService createReplicationService(AccountAuthenticator authenticator) throws IOException {

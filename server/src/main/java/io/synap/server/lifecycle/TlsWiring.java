@@ -1,5 +1,7 @@
 package io.synap.server.lifecycle;
 
+import io.synap.replication.raft.RaftTls;
+import io.synap.server.config.SynapConfig;
 import io.synap.server.config.TlsConfig;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
@@ -9,7 +11,7 @@ import io.synap.server.core.tls.PeerTls;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Provides the certificate to the TLS listeners, and exports its expiry time as a metric. Thread-safe. */
+/** Provides the certificates to all ports and peer connections, and exports their expiry as a metric. Thread-safe. */
 final class TlsWiring implements MetricSource {
     private final TlsConfig config;
     private final @Nullable CertificateReloader certificates;
@@ -20,8 +22,11 @@ final class TlsWiring implements MetricSource {
     }
 
     /** @throws IOException if a certificate file is missing or invalid; the message names the file */
-    static TlsWiring load(TlsConfig config) throws IOException {
-        return new TlsWiring(config, config.isUsed() ? CertificateReloader.load(config) : null);
+    static TlsWiring load(SynapConfig config) throws IOException {
+        TlsConfig tls = config.tls();
+        return new TlsWiring(
+                tls,
+                tls.isUsed() ? CertificateReloader.load(tls, config.cluster().enabled()) : null);
     }
 
     ListenerTls http() {
@@ -30,6 +35,12 @@ final class TlsWiring implements MetricSource {
 
     PeerTls peers() {
         return config.replication() && certificates != null ? PeerTls.of(certificates) : PeerTls.NONE;
+    }
+
+    /** Null without TLS between members. */
+    @Nullable
+    RaftTls raft() {
+        return certificates == null ? null : certificates.raft();
     }
 
     ListenerTls resp() {
@@ -42,12 +53,12 @@ final class TlsWiring implements MetricSource {
         if (reloader != null) {
             families.gauge(
                     "tls_certificate_expiration_timestamp_seconds",
-                    "When the server's certificate expires, in seconds since 1970.",
+                    "The earliest expiry of the certificates and CAs in use, in seconds since 1970.",
                     points -> points.add(reloader.expires().getEpochSecond()));
         }
     }
 
-    /** Starts to check for changed files, once the ports are open. */
+    /** Starts to check for changed files. */
     void watch() {
         if (certificates != null) {
             certificates.watch();

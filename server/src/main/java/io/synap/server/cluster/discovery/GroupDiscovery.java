@@ -2,6 +2,7 @@ package io.synap.server.cluster.discovery;
 
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.raft.RaftTls;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.grid.GridNode;
@@ -41,7 +42,7 @@ public final class GroupDiscovery {
     private final ClusterMember self;
     private final RaftGroupClient raftClient;
 
-    public GroupDiscovery(GridConfig config, SignedGrid grid, RaftGroupClient.@Nullable Tls tls) {
+    public GroupDiscovery(GridConfig config, SignedGrid grid, @Nullable RaftTls tls) {
         this.config = config;
         this.grid = grid;
         this.self = new ClusterMember(grid.self().name(), grid.self().address());

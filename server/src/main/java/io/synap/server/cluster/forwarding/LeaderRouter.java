@@ -5,6 +5,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.TcpKeepAlive;
+import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberSessionClient;
@@ -332,12 +333,7 @@ public final class LeaderRouter {
     }
 
     /** Opens a connection to a port of the leader. */
-    public void connect(
-            Server leader,
-            int port,
-            @Nullable ClientSSLOptions sslOptions,
-            Consumer<NetSocket> onSuccess,
-            Runnable retry) {
+    public void connect(Server leader, int port, PeerTls tls, Consumer<NetSocket> onSuccess, Runnable retry) {
         NetClient netClient = client;
         if (netClient == null) {
             NetClientOptions options =
@@ -346,6 +342,7 @@ public final class LeaderRouter {
             netClient = vertx.createNetClient(options);
             client = netClient;
         }
+        ClientSSLOptions sslOptions = tls.clientOptions();
         ConnectOptions address = new ConnectOptions()
                 .setHost(leader.host())
                 .setPort(port)
@@ -354,8 +351,10 @@ public final class LeaderRouter {
         // Without a handler, Vert.x logs the reset by a killed leader as an error.
         Future<NetSocket> opening = netClient
                 .connect(address)
+                .onFailure(error -> tls.onOutboundFailure(leader.host(), port, error))
                 .map(socket -> socket.exceptionHandler(error -> {
                     LOG.debug("a connection to the leader has failed", error);
+                    tls.onOutboundFailure(leader.host(), port, error);
                     var _ = socket.close();
                 }));
         openWithTimeout(opening, onSuccess, NetSocket::close, retry);

@@ -84,6 +84,7 @@ final class ReplicationPortListener {
         NetServerOptions options = new NetServerOptions().setTcpNoDelay(true);
         dependencies.tls().listener().secure(options);
         NetServer netServer = dependencies.vertx().createNetServer(options).connectHandler(this::onConnect);
+        netServer.exceptionHandler(dependencies.tls()::onInboundFailure);
         server = netServer;
         try {
             port = PortBindAwaiter.await(netServer.listen(SharedEphemeralPorts.orFree(config.port()), config.host()))

@@ -1,60 +1,97 @@
 package io.synap.server.core.tls;
 
+import io.synap.replication.raft.RaftTls;
+import io.synap.replication.raft.TlsFailureLogger;
 import io.synap.server.config.TlsConfig;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetServerOptions;
 import java.io.IOException;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the TLS certificate of all listeners, and reloads it without a restart. A background thread polls the PEM files
- * every few seconds, and installs a changed certificate if it is valid. Thread-safe.
+ * Holds the certificate and the CAs of all ports and of all connections to other servers, and reloads them without a
+ * restart. A background thread reads the PEM files every few seconds, and installs them together if they have changed and
+ * are valid. It compares their content, so it needs neither modification times nor stable symbolic links. Thread-safe.
  */
 public final class CertificateReloader implements ListenerTls, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateReloader.class);
     private static final long POLL_SECONDS = 2;
 
     private final TlsConfig config;
-    private final List<Server> servers = new CopyOnWriteArrayList<>();
+    private final boolean isMember;
+    private final InstantSource clock;
+    private final TlsFailureLogger failures = new TlsFailureLogger(System::nanoTime);
+    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("synap-tls").daemon().factory());
+    private final TlsKeyMaterial first;
+    private final @Nullable RaftTls raft;
     private volatile TlsKeyMaterial current;
 
     // Confined to the scheduler's thread.
     private PemFiles lastCheckedFiles;
 
+    /** The content of the last checked files, if it is not in use yet. It can become valid as time passes. */
+    private @Nullable TlsKeyMaterial pending;
+
     /** The last rejection reason that was logged; empty if none was logged since the files changed. */
     private String lastLoggedError = "";
 
-    private CertificateReloader(TlsConfig config, PemFiles files, TlsKeyMaterial current) {
+    private CertificateReloader(TlsConfig config, boolean isMember, InstantSource clock) throws IOException {
         this.config = config;
-        this.lastCheckedFiles = files;
-        this.current = current;
+        this.isMember = isMember;
+        this.clock = clock;
+        this.lastCheckedFiles = PemFiles.read(config);
+        this.first = TlsKeyMaterial.of(config, isMember, lastCheckedFiles);
+        this.current = first;
+        this.raft = isMember && config.replication() ? new RaftTls(first.raftCertificates(), failures) : null;
     }
 
     /**
      * Reads the files.
      *
+     * @param isMember whether the server is a member of a cluster
      * @throws IOException if a file is missing or wrong; the message names it
      */
-    public static CertificateReloader load(TlsConfig config) throws IOException {
-        PemFiles files = PemFiles.read(config);
-        TlsKeyMaterial first = TlsKeyMaterial.of(config, files);
-        if (first.expiresAt().isBefore(Instant.now())) {
-            LOG.error(
-                    "the certificate {} has expired at {}; clients refuse it", config.certificate(), first.expiresAt());
-        }
-        return new CertificateReloader(config, files, first);
+    public static CertificateReloader load(TlsConfig config, boolean isMember) throws IOException {
+        return load(config, isMember, InstantSource.system());
     }
 
-    /** Starts to check the files for changes, once all servers are added. */
+    static CertificateReloader load(TlsConfig config, boolean isMember, InstantSource clock) throws IOException {
+        CertificateReloader reloader = new CertificateReloader(config, isMember, clock);
+        Instant expiry = reloader.first.expiresAt();
+        if (expiry.isBefore(clock.instant())) {
+            LOG.error("the certificate {} has expired at {}; clients refuse it", config.certificate(), expiry);
+        }
+        return reloader;
+    }
+
+    /**
+     * Reads the files once, for a command that connects to the Raft ports of members. Returns null without TLS.
+     *
+     * @throws IOException if a file is missing or wrong; the message names it
+     */
+    public static @Nullable RaftTls loadRaftTls(TlsConfig config) throws IOException {
+        if (!config.replication()) {
+            return null;
+        }
+        try (CertificateReloader reloader = load(config, /* isMember= */ true)) {
+            return reloader.raft();
+        }
+    }
+
+    /** Starts to check the files for changes. */
     public void watch() {
         var _ = scheduler.scheduleWithFixedDelay(this::check, POLL_SECONDS, POLL_SECONDS, TimeUnit.SECONDS);
     }
@@ -66,7 +103,13 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
 
     @Override
     public void registerForReload(Server server) {
-        servers.add(server);
+        // The files may have changed since the call of secure(). The next check then updates the server.
+        listeners.add(new Listener(server, first));
+    }
+
+    /** TLS for Raft, which follows the files; null outside a cluster, and without TLS between servers. */
+    public @Nullable RaftTls raft() {
+        return raft;
     }
 
     /** The current certificate and CAs, for a connection to another server. */
@@ -74,43 +117,70 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
         return current.peerOptions();
     }
 
-    private void update(Server server) {
-        NetServerOptions options = new NetServerOptions();
-        current.addTo(options);
-        server.updateSSLOptions(options.getSslOptions(), /* force= */ true)
-                .onFailure(failed -> LOG.error("a listener still uses the earlier certificate", failed));
+    TlsFailureLogger failures() {
+        return failures;
     }
 
-    /** The expiry time of the current certificate. */
+    /** The earliest expiry of the certificates and CAs that any port or outbound connection uses for a handshake. */
     public Instant expires() {
-        return current.expiresAt();
+        return Stream.concat(Stream.of(current), listeners.stream().map(listener -> listener.installed))
+                .map(TlsKeyMaterial::earliestExpiry)
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
     }
 
     /** Reloads the files if they have changed and are valid. */
     public void check() {
         try {
-            PemFiles files = PemFiles.read(config);
-            if (!files.equals(lastCheckedFiles)) {
-                lastCheckedFiles = files;
-                lastLoggedError = "";
-                replace(TlsKeyMaterial.of(config, files));
+            boolean replaced = reload();
+            listeners.forEach(listener -> listener.update(current));
+            if (replaced) {
+                LOG.info("the changed TLS files are in use; the certificate is valid until {}", current.expiresAt());
+                if (raft != null) {
+                    raft.checkOwnCertificate();
+                }
             }
-        } catch (IOException e) {
-            logRejection(String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             // An uncaught exception would cancel the periodic task.
             LOG.error("the certificate could not be checked", e);
         }
     }
 
+    /** Returns whether the current certificates were replaced. */
+    private boolean reload() {
+        try {
+            PemFiles files = PemFiles.read(config);
+            if (!files.equals(lastCheckedFiles)) {
+                lastCheckedFiles = files;
+                lastLoggedError = "";
+                pending = null; // It stays empty if the files are invalid.
+                pending = TlsKeyMaterial.of(config, isMember, files);
+            }
+            if (pending == null) {
+                return false;
+            }
+            replace(pending);
+            pending = null;
+            return true;
+        } catch (IOException e) {
+            logRejection(String.valueOf(e.getMessage()));
+            return false;
+        }
+    }
+
     private void replace(TlsKeyMaterial changed) throws IOException {
-        if (changed.expiresAt().isBefore(Instant.now())) {
-            throw new IOException(PemFiles.errorPrefix("tls.certificate", config.certificate())
-                    + "the certificate has expired at " + changed.expiresAt());
+        String errorPrefix = PemFiles.errorPrefix("tls.certificate", config.certificate());
+        if (changed.expiresAt().isBefore(clock.instant())) {
+            throw new IOException(errorPrefix + "the certificate has expired at " + changed.expiresAt());
+        }
+        if (changed.validFrom().isAfter(clock.instant())) {
+            throw new IOException(errorPrefix + "the certificate is not valid before " + changed.validFrom());
+        }
+        if (raft != null) {
+            raft.replace(changed.raftCertificates());
         }
         current = changed;
-        servers.forEach(this::update);
-        LOG.info("the changed certificate is in use; it is valid until {}", changed.expiresAt());
+        failures.reset();
     }
 
     /** Logs why the changed files are not used, once. */
@@ -124,5 +194,32 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
     @Override
     public void close() {
         scheduler.shutdownNow();
+    }
+
+    /** A port of Vert.x, which installs certificates asynchronously. */
+    private static final class Listener {
+        private final Server server;
+        private volatile TlsKeyMaterial installed;
+
+        /** The certificates of the last update, which may have failed. Confined to the scheduler's thread. */
+        private TlsKeyMaterial requested;
+
+        Listener(Server server, TlsKeyMaterial installed) {
+            this.server = server;
+            this.installed = installed;
+            this.requested = installed;
+        }
+
+        void update(TlsKeyMaterial changed) {
+            if (changed.equals(requested)) {
+                return;
+            }
+            requested = changed;
+            NetServerOptions options = new NetServerOptions();
+            changed.addTo(options);
+            server.updateSSLOptions(options.getSslOptions(), /* force= */ true)
+                    .onSuccess(_ -> installed = changed)
+                    .onFailure(failed -> LOG.error("a listener still uses the earlier certificate", failed));
+        }
     }
 }

@@ -1,5 +1,6 @@
 /**
- * TLS for the listening sockets: certificates are read from PEM files, checked, and replaced while the server runs.
+ * TLS for all ports and for the connections between servers: certificates and CAs are read from PEM files, checked, and
+ * replaced while the server runs.
  *
  * <p>Read {@code TlsKeyMaterial} first, then {@code CertificateReloader}.
  */

@@ -125,8 +125,11 @@ final class HttpLeaderForwarder {
      */
     private Future<HttpClientRequest> openRequest(RequestOptions options) {
         return client().request(options)
-                .map(request -> request.exceptionHandler(
-                        failure -> LOG.debug("a request to the leader has ended early", failure)));
+                .onFailure(failure -> tls.onOutboundFailure(options.getHost(), options.getPort(), failure))
+                .map(request -> request.exceptionHandler(failure -> {
+                    LOG.debug("a request to the leader has ended early", failure);
+                    tls.onOutboundFailure(options.getHost(), options.getPort(), failure);
+                }));
     }
 
     /**
@@ -305,7 +308,7 @@ final class HttpLeaderForwarder {
         router.connect(
                 leader,
                 leader.ports().http(),
-                tls.clientOptions(),
+                tls,
                 socket -> startTunnel(exchange, leader, ticket, options, socket),
                 retry);
     }

@@ -68,6 +68,8 @@ final class HttpMemberSessions {
         return client.request(options)
                 .compose(request ->
                         request.exceptionHandler(HttpMemberSessions::logFailure).send())
+                .onFailure(failure ->
+                        tls.onOutboundFailure(leader.host(), leader.ports().http(), failure))
                 .map(response -> epochOf(response.exceptionHandler(HttpMemberSessions::logFailure)));
     }
 

@@ -74,6 +74,8 @@ final class MemberLinkHandshake {
                 .compose(request -> request.exceptionHandler(
                                 failure -> LOG.debug("no member link to {}", leader.name(), failure))
                         .connect())
+                .onFailure(failure ->
+                        tls.onOutboundFailure(leader.host(), leader.ports().http(), failure))
                 .compose(response -> {
                     HttpConnection connection = response.request().connection();
                     connection.exceptionHandler(failure -> LOG.debug("the member link has failed", failure));

@@ -143,7 +143,10 @@ public final class ShardGroupConnector {
                 options.putHeader(HeaderNames.AUTHORIZATION, forwardedClient.authorization());
             }
         }
-        return client().connect(options).map(socket -> {
+        Future<WebSocket> opening = client().connect(options)
+                .onFailure(failure ->
+                        tls.onOutboundFailure(leader.host(), leader.ports().http(), failure));
+        return opening.map(socket -> {
             if (sendsHooksAsMessage) {
                 var _ = socket.writeTextMessage(HOOK_SESSION_MARK + encodedHookSession.toString());
             }

@@ -57,7 +57,7 @@ final class RespHeartbeatSender {
         return Future.future(opened -> router.connect(
                 leader,
                 leader.ports().resp(),
-                tls.clientOptions(),
+                tls,
                 opened::complete,
                 () -> opened.fail("the leader cannot be reached")));
     }

@@ -111,7 +111,7 @@ public final class RespLeaderForwarder {
         router.connect(
                 leader,
                 leader.ports().resp(),
-                tls.clientOptions(),
+                tls,
                 socket -> handshake(connection, leader, ticket, socket, retry),
                 retry);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
+import io.synap.server.core.tls.SecretVolume;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.process.SealedRoom;
 import io.synap.server.testkit.RespClient.ErrorReply;
@@ -138,6 +139,27 @@ class ReplicationTlsTest {
             BigInteger first = serial(port);
             authority.issue("primary", DAYS);
             Eventually.until(() -> !serial(port).equals(first));
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void replicaConnectsWithTheNextCaWithoutRestart() throws Exception {
+        TestCertificateAuthority next = new TestCertificateAuthority(Files.createDirectory(folder.resolve("next")));
+        next.issue("primary", DAYS);
+        next.issue("replica", DAYS);
+        SecretVolume volume = new SecretVolume(folder.resolve("tls")).publish(authority, "replica", authority);
+        List<String> settings = new ArrayList<>(volume.settings());
+        settings.addAll(List.of("tls.http=false", "tls.resp=false"));
+        try (TestServer primary = start(
+                        "primary", next, "tls.client_certificates=required", "tls.client_ca=" + next.authority());
+                TestServer replica = start("replica", authority, settings.toArray(String[]::new))) {
+            TimingRetries.untilOnePasses(
+                    _ -> assertThat(refusal(replica, "localhost", primary)).contains("its certificate is refused"));
+
+            volume.publish(next, "replica", next);
+
+            Eventually.untilAskingRarely(() -> "OK".equals(follow(replica, "localhost", primary)));
         }
     }
 

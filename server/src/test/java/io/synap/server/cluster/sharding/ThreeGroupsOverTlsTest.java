@@ -7,10 +7,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.tls.TlsFiles;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.raft.RaftTls;
 import io.synap.server.Eventually;
+import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.tls.CertificateReloader;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.testkit.JsonWebSocketClient;
@@ -24,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -226,11 +230,14 @@ class ThreeGroupsOverTlsTest {
         }
     }
 
-    private static ShardLeaderClientFactory clients(int group) {
-        RaftGroupClient.Tls tls = new RaftGroupClient.Tls(
-                authority.file("member" + group + ".key").toFile(),
-                authority.file("member" + group + ".crt").toFile(),
-                authority.authority().toFile());
+    private static ShardLeaderClientFactory clients(int group) throws IOException {
+        List<String> settings = List.of(
+                "tls.replication=true",
+                "tls.certificate=" + authority.file("member" + group + ".crt"),
+                "tls.key=" + authority.file("member" + group + ".key"),
+                "tls.primary_ca=" + authority.authority());
+        RaftTls tls = CertificateReloader.loadRaftTls(
+                SynapConfig.load(null, Map.of(), settings).tls());
         return new ShardLeaderClientFactory(
                 groups.node(group), new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(group))), tls));
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterCertificateTest {
     private static final int WRONG = 0;
-    private static final String ADVICE = "fails because of a certificate";
+    private static final String ADVICE = "signed by a CA in the tls.primary_ca of the others";
 
     @TempDir
     static Path folder;

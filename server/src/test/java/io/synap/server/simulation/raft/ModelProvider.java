@@ -2,8 +2,8 @@ package io.synap.server.simulation.raft;
 
 import io.synap.replication.files.FileStore;
 import io.synap.replication.raft.ClusterMember;
-import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.RaftProvider;
+import io.synap.replication.raft.RaftTls;
 import io.synap.server.simulation.disk.SimulatedDisk;
 import io.synap.server.simulation.network.MessageConnection;
 import io.synap.server.simulation.runtime.SimulatedProcess;
@@ -22,7 +22,7 @@ record ModelProvider(RaftModel model, SimulatedProcess process, SimulatedDisk di
     }
 
     @Override
-    public Clients newClients(RaftGroupClient.@Nullable Tls tls) {
+    public Clients newClients(@Nullable RaftTls tls) {
         return (group, member, timeout) -> new ModelClient(model.network, group, member, timeout).asRatis();
     }
 

@@ -76,7 +76,7 @@ class Http2Test {
                 "tls.certificate=" + authority.file("server.crt"),
                 "tls.key=" + authority.file("server.key"));
         certificates = CertificateReloader.load(
-                SynapConfig.load(null, Map.of(), settings).tls());
+                SynapConfig.load(null, Map.of(), settings).tls(), /* isMember= */ false);
         server = new HttpServerFixture(certificates, new AccessControl(lab.accounts, List.of()));
         key = "Bearer " + lab.key(AccountFixture.granted("*"), 0);
     }
