@@ -13,6 +13,7 @@ import io.synap.replication.raft.RaftLogTail;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.tls.AcceptedPemFiles;
 import io.synap.server.core.tls.CertificateReloader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -68,7 +69,7 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         try (StorageEngine engine = new StorageEngine(engineOptions);
                 ClusterQuorumRecovery recovery =
                         new ClusterQuorumRecovery(files, folder, engine, Clock.systemUTC(), random)) {
-            print(recovery.verifyMembersDownAndPlan(CertificateReloader.loadRaftTls(config.tls()), assumedDown));
+            print(recovery.verifyMembersDownAndPlan(CertificateReloader.loadRaftTls(config.tls(), new AcceptedPemFiles()), assumedDown));
             if (confirmed) {
                 recovery.recover(!appliedOnly);
             }

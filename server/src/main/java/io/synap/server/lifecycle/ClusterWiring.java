@@ -85,6 +85,15 @@ public final class ClusterWiring {
         return Objects.requireNonNull(node.leaderTracker()).otherLeader() == null ? "" : "follower";
     }
 
+    /** Returns a client for a short task outside a running server. It does not follow a renewal of the certificates. */
+    static @Nullable RaftGroupClient group(SynapConfig config, ServerPlatform platform, ClusterScheduler scheduler)
+            throws IOException {
+        RaftTls tls = config.cluster().enabled()
+                ? CertificateReloader.loadRaftTls(config.tls(), platform.acceptedPemFiles())
+                : null;
+        return group(config, platform, scheduler, tls);
+    }
+
     /**
      * Returns a client for the configured or discovered Raft group, or null if there is none.
      *
@@ -252,9 +261,8 @@ public final class ClusterWiring {
      */
     static boolean quarantineDamagedData(SynapConfig config, Throwable failure, ServerPlatform platform)
             throws IOException {
-        RaftTls tls = config.cluster().enabled() ? CertificateReloader.loadRaftTls(config.tls()) : null;
         try (ClusterScheduler scheduler = platform.schedulers().get()) {
-            RaftGroupClient group = group(config, platform, scheduler, tls);
+            RaftGroupClient group = group(config, platform, scheduler);
             return group != null
                     && MemberDataQuarantine.quarantineForRejoin(
                             group,

@@ -68,7 +68,7 @@ final class ReplicationWiring {
         if (replicaOf.isPrimary() || !ReplicaOfState.wasReplica(files, directory)) {
             return false;
         }
-        TlsWiring tls = TlsWiring.load(config);
+        TlsWiring tls = TlsWiring.load(config, platform);
         Vertx vertx = EventLoopFactory.startForReplicas(config.server(), platform);
         try {
             return new ReplicaDataQuarantine(vertx, tls.peers(), secret(config.replication()), platform.wallClock())

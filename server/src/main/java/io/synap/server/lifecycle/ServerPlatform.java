@@ -6,6 +6,7 @@ import io.synap.replication.raft.RaftProvider;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.config.ServerConfig;
 import io.synap.server.core.time.ClockSources;
+import io.synap.server.core.tls.AcceptedPemFiles;
 import io.vertx.core.transport.Transport;
 import java.time.Clock;
 import java.util.function.Function;
@@ -27,7 +28,20 @@ record ServerPlatform(
         Function<ServerConfig, Transport> transports,
         RaftProvider raft,
         GridWiring.TransportFactory gridTransports,
-        ClusterWiring.JoinStrategy joinStrategy) {
+        ClusterWiring.JoinStrategy joinStrategy,
+        AcceptedPemFiles acceptedPemFiles) {
+
+    /** A platform on which no server has started yet. */
+    ServerPlatform(
+            ClockSources clocks,
+            Supplier<ClusterScheduler> schedulers,
+            FileStore files,
+            Function<ServerConfig, Transport> transports,
+            RaftProvider raft,
+            GridWiring.TransportFactory gridTransports,
+            ClusterWiring.JoinStrategy joinStrategy) {
+        this(clocks, schedulers, files, transports, raft, gridTransports, joinStrategy, new AcceptedPemFiles());
+    }
 
     static ServerPlatform ofMachine() {
         return ofMachine(Clock.systemUTC());

@@ -245,7 +245,7 @@ public final class SynapServer {
     private static SynapServer create(LoadedConfig loaded, TracingWiring tracing, ServerPlatform platform)
             throws IOException {
         EventLoopFactory.ensureCapacity(loaded.config());
-        TlsWiring tls = TlsWiring.load(loaded.config());
+        TlsWiring tls = TlsWiring.load(loaded.config(), platform);
         GridWiring grid = GridWiring.start(loaded.config(), platform, tls.raft());
         NodeStorage storage = null;
         try {
@@ -269,12 +269,12 @@ public final class SynapServer {
      * @throws IOException if a server could not start with them
      */
     public static void check(SynapConfig config) throws IOException {
-        TlsWiring.load(config).close();
+        TlsWiring.load(config, ServerPlatform.ofMachine()).close();
         AccountWiring.check(config);
         LoggingSetup.check(config.logging());
         var _ = ReplicationWiring.secret(config.replication());
         GridWiring.validateSecret(config);
-        var _ = ClusterWiring.group(config, ServerPlatform.ofMachine(), ClusterScheduler.system(), /* tls= */ null);
+        var _ = ClusterWiring.group(config, ServerPlatform.ofMachine(), ClusterScheduler.system());
         var _ = PerformanceWiring.dsn(config.performance(), System.getenv());
     }
 

@@ -22,11 +22,11 @@ final class TlsWiring implements MetricSource {
     }
 
     /** @throws IOException if a certificate file is missing or invalid; the message names the file */
-    static TlsWiring load(SynapConfig config) throws IOException {
+    static TlsWiring load(SynapConfig config, ServerPlatform platform) throws IOException {
         TlsConfig tls = config.tls();
         return new TlsWiring(
                 tls,
-                tls.isUsed() ? CertificateReloader.load(tls, config.cluster().enabled()) : null);
+                tls.isUsed() ? CertificateReloader.load(tls, config.cluster().enabled(), platform.acceptedPemFiles()) : null);
     }
 
     ListenerTls http() {

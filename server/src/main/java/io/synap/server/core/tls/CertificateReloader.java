@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -30,6 +31,7 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
 
     private final TlsConfig config;
     private final boolean isMember;
+    private final AcceptedPemFiles accepted;
     private final InstantSource clock;
     private final TlsFailureLogger failures = new TlsFailureLogger(System::nanoTime);
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
@@ -48,29 +50,34 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
     /** The last rejection reason that was logged; empty if none was logged since the files changed. */
     private String lastLoggedError = "";
 
-    private CertificateReloader(TlsConfig config, boolean isMember, InstantSource clock) throws IOException {
+    private CertificateReloader(TlsConfig config, boolean isMember, AcceptedPemFiles accepted, InstantSource clock) throws IOException {
         this.config = config;
         this.isMember = isMember;
         this.clock = clock;
-        this.lastCheckedFiles = PemFiles.read(config);
+        this.accepted = accepted;
+        Optional<PemFiles> beforeRestart = accepted.get(config);
+        this.lastCheckedFiles = beforeRestart.isPresent() ? beforeRestart.get() : PemFiles.read(config);
         this.first = TlsKeyMaterial.of(config, isMember, lastCheckedFiles);
         this.current = first;
         this.raft = isMember && config.replication() ? new RaftTls(first.raftCertificates(), failures) : null;
+        accepted.set(config, lastCheckedFiles);
     }
 
     /**
      * Reads the files.
      *
      * @param isMember whether the server is a member of a cluster
+     * @param accepted the files of the server's previous start in this process; they stay in use if the present ones are refused
      * @throws IOException if a file is missing or wrong; the message names it
      */
-    public static CertificateReloader load(TlsConfig config, boolean isMember) throws IOException {
-        return load(config, isMember, InstantSource.system());
+    public static CertificateReloader load(TlsConfig config, boolean isMember, AcceptedPemFiles accepted) throws IOException {
+        return load(config, isMember, accepted, InstantSource.system());
     }
 
-    static CertificateReloader load(TlsConfig config, boolean isMember, InstantSource clock) throws IOException {
-        CertificateReloader reloader = new CertificateReloader(config, isMember, clock);
-        Instant expiry = reloader.first.expiresAt();
+    static CertificateReloader load(TlsConfig config, boolean isMember, AcceptedPemFiles accepted, InstantSource clock) throws IOException {
+        CertificateReloader reloader = new CertificateReloader(config, isMember, accepted, clock);
+        var _ = reloader.reload();
+        Instant expiry = reloader.current.expiresAt();
         if (expiry.isBefore(clock.instant())) {
             LOG.error("the certificate {} has expired at {}; clients refuse it", config.certificate(), expiry);
         }
@@ -78,15 +85,15 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
     }
 
     /**
-     * Reads the files once, for a command that connects to the Raft ports of members. Returns null without TLS.
+     * Reads the files once, for a short-lived client of the Raft ports of members. Returns null without TLS.
      *
      * @throws IOException if a file is missing or wrong; the message names it
      */
-    public static @Nullable RaftTls loadRaftTls(TlsConfig config) throws IOException {
+    public static @Nullable RaftTls loadRaftTls(TlsConfig config, AcceptedPemFiles accepted) throws IOException {
         if (!config.replication()) {
             return null;
         }
-        try (CertificateReloader reloader = load(config, /* isMember= */ true)) {
+        try (CertificateReloader reloader = load(config, /* isMember= */ true, accepted)) {
             return reloader.raft();
         }
     }
@@ -160,6 +167,7 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
                 return false;
             }
             replace(pending);
+            accepted.set(config, files);
             pending = null;
             return true;
         } catch (IOException e) {

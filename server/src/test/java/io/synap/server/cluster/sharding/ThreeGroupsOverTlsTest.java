@@ -13,6 +13,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
+import io.synap.server.core.tls.AcceptedPemFiles;
 import io.synap.server.core.tls.CertificateReloader;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -237,7 +238,7 @@ class ThreeGroupsOverTlsTest {
                 "tls.key=" + authority.file("member" + group + ".key"),
                 "tls.primary_ca=" + authority.authority());
         RaftTls tls = CertificateReloader.loadRaftTls(
-                SynapConfig.load(null, Map.of(), settings).tls());
+                SynapConfig.load(null, Map.of(), settings).tls(), new AcceptedPemFiles());
         return new ShardLeaderClientFactory(
                 groups.node(group), new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(group))), tls));
     }

@@ -53,7 +53,7 @@ class CertificateReloaderTest {
     }
 
     private CertificateReloader load(String... more) throws Exception {
-        return CertificateReloader.load(config(more), /* isMember= */ false);
+        return CertificateReloader.load(config(more), /* isMember= */ false, new AcceptedPemFiles());
     }
 
     private TestCertificateAuthority otherAuthority(String name, Duration validity) throws Exception {
@@ -137,7 +137,7 @@ class CertificateReloaderTest {
     void renewalThatIsNotValidYetIsUsedFromItsFirstValidMoment() throws Exception {
         authority.issue("server", Duration.ofDays(20));
         AtomicReference<Instant> now = new AtomicReference<>(Instant.now().minus(Duration.ofDays(3)));
-        try (CertificateReloader certificates = CertificateReloader.load(config(), /* isMember= */ false, now::get)) {
+        try (CertificateReloader certificates = CertificateReloader.load(config(), /* isMember= */ false, new AcceptedPemFiles(), now::get)) {
             authority.issue("server", Duration.ofDays(40));
             certificates.check();
             certificates.check();
@@ -155,7 +155,7 @@ class CertificateReloaderTest {
         TestCertificateAuthority next = otherAuthority("next", Duration.ofDays(100));
         authority.issue("server", Duration.ofDays(20));
         next.issue("server", Duration.ofDays(40));
-        try (CertificateReloader certificates = CertificateReloader.load(config(), /* isMember= */ true)) {
+        try (CertificateReloader certificates = CertificateReloader.load(config(), /* isMember= */ true, new AcceptedPemFiles())) {
             for (String file : List.of("server.crt", "server.key")) {
                 authority.replace(file, Files.readString(next.file(file)));
             }

@@ -9,6 +9,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.synap.replication.raft.TlsFailureLogger;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
+import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
@@ -235,6 +236,24 @@ class MemberTlsTest {
                 () -> ports.stream().allMatch(port -> renewedMember.serial(port).equals(renewed)));
         assertThat(ports).noneMatch(withSessions::isAdmitted);
         assertThat(raftPortGreets(withTicket)).isFalse();
+    }
+
+    @Test
+    void restartWithinTheProcessKeepsTheAcceptedFilesWhileARenewalIsHalfWritten() throws Exception {
+        startMembers(1);
+        former.issue("renewed", DAYS, "127.0.0.1");
+        volumes.getFirst().publish(former, "renewed", former);
+        Optional<BigInteger> accepted = Optional.of(former.serial("renewed"));
+        int respPort = servers.getFirst().respPort();
+        Eventually.untilAskingRarely(() -> client.serial(respPort).equals(accepted));
+        former.replace("renewed.crt", Files.readString(former.file("own.crt")));
+        volumes.getFirst().publish(former, "renewed", former);
+
+        SynapServer closed = servers.getFirst().instance();
+        servers.removeFirst().close();
+        servers.add(TestServer.of(closed.startAgain()));
+
+        assertThat(client.serial(servers.getFirst().respPort())).isEqualTo(accepted);
     }
 
     @Test

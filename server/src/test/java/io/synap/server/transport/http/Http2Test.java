@@ -10,6 +10,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.core.tls.AcceptedPemFiles;
 import io.synap.server.core.tls.CertificateReloader;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.testkit.TestHttpClient;
@@ -76,7 +77,7 @@ class Http2Test {
                 "tls.certificate=" + authority.file("server.crt"),
                 "tls.key=" + authority.file("server.key"));
         certificates = CertificateReloader.load(
-                SynapConfig.load(null, Map.of(), settings).tls(), /* isMember= */ false);
+                SynapConfig.load(null, Map.of(), settings).tls(), /* isMember= */ false, new AcceptedPemFiles());
         server = new HttpServerFixture(certificates, new AccessControl(lab.accounts, List.of()));
         key = "Bearer " + lab.key(AccountFixture.granted("*"), 0);
     }
