@@ -2,6 +2,7 @@ package io.synap.replication.raft;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
@@ -37,7 +38,7 @@ final class SpareNodeRegistry {
                                 /* reachable= */ false,
                                 -1,
                                 heartbeat.spare.capabilities(),
-                                heartbeat.spare.fullSync())
+                                Optional.empty())
                         : heartbeat.spare)
                 .toList();
     }

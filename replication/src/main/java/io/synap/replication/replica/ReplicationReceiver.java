@@ -360,6 +360,7 @@ public final class ReplicationReceiver implements Closeable {
         }
         // The replica must hash keys like its primary, and another seed takes effect only when the data is reloaded.
         if (accepted.hashSeed() != storage.hashSeed()) {
+            ensureFullSyncAccepted();
             HashSeed.write(storage.files(), storage.directory(), accepted.hashSeed());
             finishAndReopenData();
             return;

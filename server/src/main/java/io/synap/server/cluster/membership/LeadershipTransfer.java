@@ -264,6 +264,9 @@ final class LeadershipTransfer {
             } else if (request.reason() == Reason.DISK_RESERVE
                     && (response.isBelowDiskReserve() || !diskLatencies.isFast(name))) {
                 rejectionReasons.add(name + " is not known to have a fast disk with space");
+            } else if (request.refusedBytes() > 0 && diskLatencies.isSlow(name)) {
+                // It would hand the leadership back, because this member still has space for small writes.
+                rejectionReasons.add(name + " has a slow disk");
             } else if (isMemoryLimitAcceptable(response.capabilities().memoryBytesMax(), request.reason())) {
                 suitable.add(name);
             } else {
@@ -276,9 +279,8 @@ final class LeadershipTransfer {
                     + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + MemberCapabilities.MEGABYTES + " of data: "
                     + String.join(", ", rejectionReasons));
         }
-        // A full disk is the worst, because it stops its member. A slow disk delays all requests, while a disk below
-        // its
-        // reserve causes only some to be refused.
+        // A full disk is the worst, because it stops its member. A slow disk delays all requests, while a disk
+        // below its reserve causes only some to be refused.
         List<String> withSpace =
                 matchingOrAll(suitable, name -> hasSpaceToLead(Objects.requireNonNull(responses.get(name)), request));
         List<String> fast = matchingOrAll(withSpace, name -> !diskLatencies.isSlow(name));

@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * <p>Meanwhile the server runs without Raft, as an ordinary replica of one member, its source. This class polls a
  * member's status as the catch-up target: an applied Raft index and the matching shard sequences (per-shard operation
  * counts). When the local data has reached those sequences, the server restarts as a voter at that index, and
- * {@link PostLoadCatchUp} fetches what was written during that restart. If the group needs no further voter, the server stays a spare: a standby replica that keeps polling. If the source is lost,
- * another member takes its place.
+ * {@link PostLoadCatchUp} fetches what was written during that restart. If the group needs no further voter, the
+ * server stays a spare: a standby replica that keeps polling. If the source is lost, another member takes its place.
  */
 public final class MemberFullSync implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberFullSync.class);

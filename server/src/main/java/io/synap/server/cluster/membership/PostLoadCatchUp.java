@@ -40,6 +40,7 @@ public final class PostLoadCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(PostLoadCatchUp.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration LEADER_CHECK_INTERVAL = Duration.ofSeconds(2);
     private static final int ROUNDS_MAX = 20;
 
     /** A round of at most this duration is the last one. */
@@ -140,7 +141,12 @@ public final class PostLoadCatchUp {
     private void streamUntil(ShardSequenceVector sequences) throws IOException {
         ShardSequenceVector applied = storage.sequences();
         Deadline stall = scheduler.deadline(STALL_TIMEOUT);
+        Deadline leaderCheck = scheduler.deadline(LEADER_CHECK_INTERVAL);
         while (!sequences.isWithin(applied)) {
+            if (leaderCheck.isExpired()) {
+                requireLeaderIfVoter();
+                leaderCheck = scheduler.deadline(LEADER_CHECK_INTERVAL);
+            }
             PrimaryStatus source = replication.primaryStatus();
             if (source == null || !source.problem().isEmpty() || stall.isExpired()) {
                 streamFromNextSource();
@@ -154,6 +160,14 @@ public final class PostLoadCatchUp {
             if (!applied.equals(before)) {
                 stall = scheduler.deadline(STALL_TIMEOUT);
             }
+        }
+    }
+
+    /** Ends the catch-up of a returning voter if its group has no leader, because the election may need its vote. */
+    private void requireLeaderIfVoter() throws IOException {
+        if (RaftNode.hasRaftLog(storage, raftClient)
+                && raftClient.fetchClusterStatus().leader().isEmpty()) {
+            throw new IOException("the cluster has no leader");
         }
     }
 

@@ -3,6 +3,7 @@ package io.synap.server.cluster.promotion;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
@@ -65,7 +66,10 @@ public record CommittedPromotion(int group, boolean applied, PromotionPlan plan)
         CommittedPromotion promotion = config.persistence().enabled()
                 ? read(files, config.persistence().dir())
                 : null;
-        if (promotion == null || (promotion.applied && config.cluster().enabled())) {
+        // The bootstrap of the promoted group needs cluster.keep_data, which the operator's settings lack.
+        if (promotion == null
+                || (config.cluster().enabled()
+                        && AppliedIndex.isMember(files, config.persistence().dir()))) {
             return loaded;
         }
         ClusterMember member = promotion.plan.group(promotion.group).clusterMember();

@@ -54,11 +54,7 @@ final class IncarnationCoordinator {
     }
 
     void onPoll(int group, ClusterTime time) {
-        clockLeadMillis.put(group, wallMillis(time) - wallMillis(node.time().clusterTime()));
-    }
-
-    private static long wallMillis(ClusterTime time) {
-        return time.stateMillis() + time.wallAheadMillis();
+        clockLeadMillis.put(group, time.wallMillis() - node.time().clusterTime().wallMillis());
     }
 
     /** The highest incarnation that this group knows; 0 if no shard of the cluster is known to have been recovered. */
@@ -70,7 +66,7 @@ final class IncarnationCoordinator {
     /** Must be called before shards are locked. */
     Knowledge knowledge() {
         long leadMillis = clockLeadMillis.values().stream().reduce(0L, Math::max);
-        return new Knowledge(highestKnown(), wallMillis(node.time().clusterTime()) + leadMillis);
+        return new Knowledge(highestKnown(), node.time().clusterTime().wallMillis() + leadMillis);
     }
 
     private long stored() {
@@ -125,11 +121,12 @@ final class IncarnationCoordinator {
     }
 
     /**
-     * Serves shards that a lost group may have served, in another incarnation. They must be locked.
+     * Starts an incarnation of shards that a lost group may have served. They must be locked, and not yet be served, so
+     * that the change feed takes the versions of the lost group as earlier than their placement.
      *
      * @param shards bit i is shard i
      */
-    void takeOver(ShardMigrationCommitter.Operations operations, long shards, Knowledge known) {
+    void startBeforeServing(ShardMigrationCommitter.Operations operations, long shards, Knowledge known) {
         if (node.featureLevel().inUse() >= FeatureLevel.INCARNATIONS) {
             start(operations, known, shard -> (shards & 1L << shard) != 0);
         } else if (shards != 0) {
@@ -138,7 +135,11 @@ final class IncarnationCoordinator {
                             + " takes over can repeat",
                     FeatureLevel.INCARNATIONS);
         }
-        // The placement comes last, so that the change feed takes the versions of the lost group as earlier than it.
+    }
+
+    /** Serves the locked shards of a lost group in another incarnation. */
+    void takeOver(ShardMigrationCommitter.Operations operations, long shards, Knowledge known) {
+        startBeforeServing(operations, shards, known);
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             int shard = Long.numberOfTrailingZeros(remaining);
             operations.execute(shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node, shard)));

@@ -230,14 +230,14 @@ final class MigrationTarget {
                 operations.execute(shardIndex, new ShardControlOperation.LoadMigrationChunks(request.sequence()));
             }
             if (action == THEN_SERVE) {
+                if (known != null && shard.incarnation() < known.incarnation()) {
+                    incarnations.startBeforeServing(operations, 1L << shardIndex, known);
+                }
                 // Group 0 means that no other group is involved any more.
                 operations.execute(
                         shardIndex,
                         new ShardControlOperation.SetPlacement(
                                 new ShardPlacement(State.SERVED, 0, current.epoch() + 1)));
-                if (known != null && shard.incarnation() < known.incarnation()) {
-                    incarnations.startAfterTakeOver(operations, 1L << shardIndex, known);
-                }
             }
             fencingToken[0] = shard.lastMigrationSequence();
             lastRequestNanos.set(shardIndex, node.scheduler().nanoTime());
