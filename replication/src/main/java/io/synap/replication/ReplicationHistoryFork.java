@@ -57,7 +57,8 @@ final class ReplicationHistoryFork {
                 .orElseThrow();
         if (cause.isRecovery() || Incarnations.isRecovered(highest)) {
             if (cause.isRecovery() && !Incarnations.followsClock(highest, wallMillis)) {
-                LOG.warn("the wall clock is wrong, or was ahead at an earlier recovery, so versions, ids and offsets of the lost state can repeat; see docs/reference/backup.md");
+                LOG.warn("the wall clock is wrong, or was ahead at an earlier recovery, so versions, ids and offsets of"
+                        + " the lost state can repeat; see docs/reference/backup.md");
             }
             startIncarnation(Incarnations.next(highest, wallMillis));
         } else {

@@ -48,7 +48,9 @@ public final class Incarnations {
 
     /** Whether {@link #next} uses the clock. If it does not, the incarnation may be below numbers of the lost state. */
     public static boolean followsClock(long highestKnown, long wallMillis) {
-        return wallMillis >= ORIGIN_MILLIS && wallMillis <= LAST_MILLIS && highestKnown <= ofTime(wallMillis) + LEAD_MAX;
+        return wallMillis >= ORIGIN_MILLIS
+                && wallMillis <= LAST_MILLIS
+                && highestKnown <= ofTime(wallMillis) + LEAD_MAX;
     }
 
     private static long ofTime(long wallMillis) {

@@ -79,8 +79,7 @@ final class GroupAdminExecutor {
                 : 0;
     }
 
-    private @Nullable ErrorCode validate(
-            @Nullable StreamRoom room, long name, int nameLength, CreateRequest request) {
+    private @Nullable ErrorCode validate(@Nullable StreamRoom room, long name, int nameLength, CreateRequest request) {
         if (room == null && !request.createsRoom()) {
             return ErrorCode.ROOM_NOT_FOUND;
         }
@@ -96,7 +95,8 @@ final class GroupAdminExecutor {
 
     /** An offset that a recovery may have lost is valid, and stands for the room's end. */
     private boolean isInRange(Start start, long nextOffset) {
-        return !(start instanceof Start.At at) || (at.offset() >= 0 && at.offset() <= Math.max(nextOffset, rooms.incarnation.start()));
+        return !(start instanceof Start.At at)
+                || (at.offset() >= 0 && at.offset() <= Math.max(nextOffset, rooms.incarnation.start()));
     }
 
     boolean setPosition(SharedConsumerGroup group, OperationOutcome outcome) {

@@ -221,10 +221,15 @@ class SkippedNumbersTest {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             prepare(store);
             store.apply(new ShardControlOperation.StartIncarnation(INCARNATION));
-            assertThat(store.apply(new SharedGroupOperation.SetPosition(ROOM, GROUP, new SharedGroupOperation.Start.At(40), -1)).applied()).isTrue();
+            assertThat(store.apply(new SharedGroupOperation.SetPosition(
+                                    ROOM, GROUP, new SharedGroupOperation.Start.At(40), -1))
+                            .applied())
+                    .isTrue();
             store.fill("room", 1);
             List<Long> deliveries = new ArrayList<>();
-            store.apply(new SharedGroupOperation.Read(ROOM, GROUP, Bytes.utf8("c"), 9, Long.MAX_VALUE, false, 0, 10), deliveries::add);
+            store.apply(
+                    new SharedGroupOperation.Read(ROOM, GROUP, Bytes.utf8("c"), 9, Long.MAX_VALUE, false, 0, 10),
+                    deliveries::add);
 
             assertThat(deliveries).hasSize(1);
         }

@@ -69,7 +69,8 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         try (StorageEngine engine = new StorageEngine(engineOptions);
                 ClusterQuorumRecovery recovery =
                         new ClusterQuorumRecovery(files, folder, engine, Clock.systemUTC(), random)) {
-            print(recovery.verifyMembersDownAndPlan(CertificateReloader.loadRaftTls(config.tls(), new AcceptedPemFiles()), assumedDown));
+            print(recovery.verifyMembersDownAndPlan(
+                    CertificateReloader.loadRaftTls(config.tls(), new AcceptedPemFiles()), assumedDown));
             if (confirmed) {
                 recovery.recover(!appliedOnly);
             }

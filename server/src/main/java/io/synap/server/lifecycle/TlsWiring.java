@@ -26,7 +26,9 @@ final class TlsWiring implements MetricSource {
         TlsConfig tls = config.tls();
         return new TlsWiring(
                 tls,
-                tls.isUsed() ? CertificateReloader.load(tls, config.cluster().enabled(), platform.acceptedPemFiles()) : null);
+                tls.isUsed()
+                        ? CertificateReloader.load(tls, config.cluster().enabled(), platform.acceptedPemFiles())
+                        : null);
     }
 
     ListenerTls http() {

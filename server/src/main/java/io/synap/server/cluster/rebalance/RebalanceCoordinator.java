@@ -117,8 +117,7 @@ public final class RebalanceCoordinator {
                         && last.groups().equals(groupNumbers)
                         && last.without().equals(drainedGroups)
                 ? last
-                : new Rebalance(
-                        nextId(last), state, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, "")));
+                : new Rebalance(nextId(last), state, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, "")));
     }
 
     /** A restore can have lost later rebalances, which clients still follow by their ids. */

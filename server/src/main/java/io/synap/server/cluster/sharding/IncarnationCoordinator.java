@@ -142,7 +142,8 @@ final class IncarnationCoordinator {
         startBeforeServing(operations, shards, known);
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             int shard = Long.numberOfTrailingZeros(remaining);
-            operations.execute(shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node, shard)));
+            operations.execute(
+                    shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node, shard)));
         }
     }
 
@@ -153,7 +154,8 @@ final class IncarnationCoordinator {
                 .reduce(known.incarnation(), Math::max);
         long incarnation = Incarnations.next(highest, known.wallMillis());
         if (shards.length > 0 && !Incarnations.followsClock(highest, known.wallMillis())) {
-            LOG.warn("the wall clocks are wrong, or one was ahead at an earlier recovery, so versions, ids and offsets continue 2^32 above the known ones; see docs/reference/backup.md");
+            LOG.warn("the wall clocks are wrong, or one was ahead at an earlier recovery, so versions, ids and offsets"
+                    + " continue 2^32 above the known ones; see docs/reference/backup.md");
         }
         for (int shard : shards) {
             operations.execute(shard, new ShardControlOperation.StartIncarnation(incarnation));

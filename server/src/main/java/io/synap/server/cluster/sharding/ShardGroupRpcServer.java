@@ -317,7 +317,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         try {
             restoreFence.update();
             new GroupCopyGuard(clientFactory).store(committer);
-            if (node.role() == ReplicationRole.PRIMARY && !node.groups().otherGroups().isEmpty()) {
+            if (node.role() == ReplicationRole.PRIMARY
+                    && !node.groups().otherGroups().isEmpty()) {
                 incarnations.store();
             }
         } catch (IOException e) {

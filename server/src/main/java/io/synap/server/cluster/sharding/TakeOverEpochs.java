@@ -12,7 +12,8 @@ public final class TakeOverEpochs {
     /** Returns an epoch with which this node could take over any shard. */
     public static long next(DataNode node) {
         return IntStream.range(0, HashSlots.SHARDS)
-                .mapToLong(shard -> MigrationTarget.takeOverPlacement(node, shard).epoch())
+                .mapToLong(
+                        shard -> MigrationTarget.takeOverPlacement(node, shard).epoch())
                 .max()
                 .orElseThrow();
     }

@@ -50,7 +50,8 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
     /** The last rejection reason that was logged; empty if none was logged since the files changed. */
     private String lastLoggedError = "";
 
-    private CertificateReloader(TlsConfig config, boolean isMember, AcceptedPemFiles accepted, InstantSource clock) throws IOException {
+    private CertificateReloader(TlsConfig config, boolean isMember, AcceptedPemFiles accepted, InstantSource clock)
+            throws IOException {
         this.config = config;
         this.isMember = isMember;
         this.clock = clock;
@@ -70,11 +71,13 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
      * @param accepted the files of the server's previous start in this process; they stay in use if the present ones are refused
      * @throws IOException if a file is missing or wrong; the message names it
      */
-    public static CertificateReloader load(TlsConfig config, boolean isMember, AcceptedPemFiles accepted) throws IOException {
+    public static CertificateReloader load(TlsConfig config, boolean isMember, AcceptedPemFiles accepted)
+            throws IOException {
         return load(config, isMember, accepted, InstantSource.system());
     }
 
-    static CertificateReloader load(TlsConfig config, boolean isMember, AcceptedPemFiles accepted, InstantSource clock) throws IOException {
+    static CertificateReloader load(TlsConfig config, boolean isMember, AcceptedPemFiles accepted, InstantSource clock)
+            throws IOException {
         CertificateReloader reloader = new CertificateReloader(config, isMember, accepted, clock);
         var _ = reloader.reload();
         Instant expiry = reloader.current.expiresAt();

@@ -145,12 +145,17 @@ class IncarnationAcrossGroupsTest {
         groups.json(1, "POST", "/topics/%7Block%7Dt", "{'num_partitions':1}");
         groups.json(1, "POST", "/consumer-groups/readers", "{'topic':'{lock}t'}");
         String commit = "{\"partition_id\":0,\"offset\":40}";
-        assertThat(groups.post(1, "/consumer-groups/readers/offsets/commit", commit)).contains("OFFSET_OUT_OF_RANGE");
+        assertThat(groups.post(1, "/consumer-groups/readers/offsets/commit", commit))
+                .contains("OFFSET_OUT_OF_RANGE");
 
         restoreSecondGroup(Duration.ZERO);
 
-        Eventually.untilAskingRarely(() -> groups.post(1, "/consumer-groups/readers/offsets/commit", commit).startsWith("200"));
-        assertThat(groups.json(1, "GET", "/consumer-groups/readers/offsets/0", "").get("offset").asLong()).isZero();
+        Eventually.untilAskingRarely(() -> groups.post(1, "/consumer-groups/readers/offsets/commit", commit)
+                .startsWith("200"));
+        assertThat(groups.json(1, "GET", "/consumer-groups/readers/offsets/0", "")
+                        .get("offset")
+                        .asLong())
+                .isZero();
     }
 
     @Test
@@ -158,8 +163,10 @@ class IncarnationAcrossGroupsTest {
     void survivorRemembersAnIncarnationFromAClockThatWasAhead() throws IOException {
         restoreSecondGroup(Duration.ofDays(1));
         Numbers first = write(2);
-        Bytes incarnation = Bytes.utf8(Long.toString(groups.node(2).engine().shard(SHARD).incarnation()));
-        Eventually.until(() -> groups.node(1).records().get("incarnation") instanceof SystemRecordState record && record.value().equals(incarnation));
+        Bytes incarnation =
+                Bytes.utf8(Long.toString(groups.node(2).engine().shard(SHARD).incarnation()));
+        Eventually.until(() -> groups.node(1).records().get("incarnation") instanceof SystemRecordState record
+                && record.value().equals(incarnation));
         groups.stop(2);
         groups.stop(1);
         groups.startWith(config -> ServerInternals.start(config, Clock.systemUTC()));

@@ -137,7 +137,8 @@ class CertificateReloaderTest {
     void renewalThatIsNotValidYetIsUsedFromItsFirstValidMoment() throws Exception {
         authority.issue("server", Duration.ofDays(20));
         AtomicReference<Instant> now = new AtomicReference<>(Instant.now().minus(Duration.ofDays(3)));
-        try (CertificateReloader certificates = CertificateReloader.load(config(), /* isMember= */ false, new AcceptedPemFiles(), now::get)) {
+        try (CertificateReloader certificates =
+                CertificateReloader.load(config(), /* isMember= */ false, new AcceptedPemFiles(), now::get)) {
             authority.issue("server", Duration.ofDays(40));
             certificates.check();
             certificates.check();
@@ -155,7 +156,8 @@ class CertificateReloaderTest {
         TestCertificateAuthority next = otherAuthority("next", Duration.ofDays(100));
         authority.issue("server", Duration.ofDays(20));
         next.issue("server", Duration.ofDays(40));
-        try (CertificateReloader certificates = CertificateReloader.load(config(), /* isMember= */ true, new AcceptedPemFiles())) {
+        try (CertificateReloader certificates =
+                CertificateReloader.load(config(), /* isMember= */ true, new AcceptedPemFiles())) {
             for (String file : List.of("server.crt", "server.key")) {
                 authority.replace(file, Files.readString(next.file(file)));
             }

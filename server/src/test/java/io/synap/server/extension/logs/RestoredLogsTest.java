@@ -40,14 +40,18 @@ final class RestoredLogsTest {
         String project;
         try (LogServerFixture original = start("data")) {
             project = original.newProject();
-            var _ = original.post("/api/v1/projects/" + project + "/alerts/rules", "{\"id\":\"any\",\"type\":\"rate\",\"threshold\":0,\"interval_ms\":1000}").ok();
+            var _ = original.post(
+                            "/api/v1/projects/" + project + "/alerts/rules",
+                            "{\"id\":\"any\",\"type\":\"rate\",\"threshold\":0,\"interval_ms\":1000}")
+                    .ok();
         }
         restore();
 
         try (LogServerFixture restored = start("restored")) {
             SearchFixture logs = new SearchFixture(restored, project);
             var _ = logs.upload("order one");
-            Eventually.untilAskingRarely(() -> !logs.ask("/alerts").ok().path("data").isEmpty());
+            Eventually.untilAskingRarely(
+                    () -> !logs.ask("/alerts").ok().path("data").isEmpty());
 
             assertThat(restored.get("/metrics").text().lines())
                     .filteredOn(line -> line.matches(".*alert_evaluations.*failed.*"))
