@@ -282,9 +282,7 @@ public final class SynapServer {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("the start was interrupted");
         }
-        liveSettings.onChange(storage::applySettings);
-        liveSettings.onChange(changed -> LoggingSetup.setLevels(changed.logging()));
-        storage.node().onFailure(reason -> stopRequested.countDown());
+        registerListeners();
         RoomAuditLog auditLog = AccountWiring.audit(config.auth(), storage.node(), telemetry);
         audit = auditLog;
         AccountAuthenticator authenticator =
@@ -293,7 +291,6 @@ public final class SynapServer {
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
         AdminOperations operations = new AdminOperations(
                 storage, expirySweeper, rooms.completions(), stopRequested::countDown, liveSettings);
-        ClockCorrectionStore.watch(storage.node());
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
         ReplicationService replicationService = createReplicationService(authenticator);
@@ -341,6 +338,13 @@ public final class SynapServer {
         if (group != null) {
             joinCluster(group, replicationService, authenticator, auditLog, settings, respServices);
         }
+    }
+
+    private void registerListeners() {
+        liveSettings.onChange(storage::applySettings);
+        liveSettings.onChange(changed -> LoggingSetup.setLevels(changed.logging()));
+        storage.node().onFailure(reason -> stopRequested.countDown());
+        ClockCorrectionStore.watch(storage.node());
     }
 
     private ReplicationService createReplicationService(AccountAuthenticator authenticator) throws IOException {

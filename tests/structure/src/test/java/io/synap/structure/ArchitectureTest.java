@@ -95,7 +95,7 @@ final class ArchitectureTest {
             Map.entry("RaftWatermark", "its thread lives as long as the files of Ratis"),
             Map.entry("RaftStateMachine", "Ratis closes it, and must wait for its checkpoint thread"),
             Map.entry("RaftGroupClient", "the fan-out of one blocking call must also work during a shutdown"),
-            Map.entry("ClusterQuorumRecovery", "it is an offline command, which runs without a server"),
+            Map.entry("RatisStorage", "it serves an offline command, which runs without a server"),
             Map.entry("ReplicationThread", "it is on the data path, and parks for the delay that each step returns"),
             Map.entry("ReplicaDataQuarantine", "it runs after a failed recovery, when no node exists"),
             Map.entry("SignedGrid", "the grid starts before the node and its scheduler exist"),

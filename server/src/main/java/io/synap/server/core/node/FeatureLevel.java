@@ -5,7 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.OperationType;
-import io.synap.replication.raft.FeatureLevelFile;
+import io.synap.replication.files.FeatureLevelFile;
 import java.nio.charset.StandardCharsets;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomSettings;
 import io.synap.replication.files.DiskFileStore;
-import io.synap.replication.raft.FeatureLevelFile;
+import io.synap.replication.files.FeatureLevelFile;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;

@@ -1,8 +1,6 @@
-package io.synap.replication.raft;
+package io.synap.replication.files;
 
 import io.synap.replication.corruption.CorruptDataException;
-import io.synap.replication.files.ChecksummedTextFile;
-import io.synap.replication.files.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
