@@ -6,6 +6,9 @@
 
   const { voters, reachable, quorum } = $derived(votersOf(status));
   const silent = $derived(status.members.filter(({ answers }) => !answers).map(({ name }) => name));
+  /** A server in a full sync does not answer as a member, and may be about to become a voter. */
+  const syncing = $derived(status.members.filter(({ full_sync }) => full_sync).map(({ name }) => name));
+  const lost = $derived(silent.filter((name) => !syncing.includes(name)));
 </script>
 
 {#if reachable < quorum}
@@ -18,12 +21,14 @@
   <p class="banner bad" role="alert">
     The group has no leader. An election takes a few seconds; if it takes longer, read the logs of the members.
   </p>
-{:else if silent.length > 0}
+{:else if lost.length > 0}
   <p class="banner warn" role="alert">
-    No answer from {silent.join(', ')}. Start each again, or remove it if it does not return.
+    No answer from {lost.join(', ')}. Start each again, or remove it if it does not return.
   </p>
 {/if}
-{#if voters % 2 === 0}
+{#if syncing.length > 0}
+  <p class="banner warn">A full sync is running on {syncing.join(', ')}.</p>
+{:else if voters % 2 === 0}
   <p class="banner warn">
     {voters} voters survive no more failures than {voters - 1}. Add or remove a member.
   </p>

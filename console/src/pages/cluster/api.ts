@@ -9,6 +9,7 @@ export interface Member {
   advertised_http?: string;
   version?: string;
   other_limits?: string[];
+  full_sync?: { stage: string };
 }
 
 export interface Status {
