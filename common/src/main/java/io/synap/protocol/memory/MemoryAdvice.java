@@ -18,6 +18,7 @@ public final class MemoryAdvice {
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("mac");
     private static final int DONTNEED = 4;
     private static final int HUGEPAGE = 14;
+    private static final int NOHUGEPAGE = 15;
 
     /** The largest base page of the supported systems. */
     private static final long PAGE_BYTES = 1 << 16;
@@ -45,6 +46,13 @@ public final class MemoryAdvice {
     public static void preferHugePages(long address, long bytes) {
         if (!MAC) {
             advise(address, bytes, HUGEPAGE);
+        }
+    }
+
+    /** Keeps the kernel from collapsing a range into huge pages, which would make its discarded pages resident again. */
+    public static void avoidHugePages(long address, long bytes) {
+        if (!MAC) {
+            advise(address, bytes, NOHUGEPAGE);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.synap.engine.memory;
 
-import io.synap.protocol.memory.MemoryAdvice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -185,11 +184,7 @@ public final class PagePool implements AutoCloseable {
     }
 
     private static PagePoolChunk mapChunk(boolean hugePages) {
-        long base = MmapSyscalls.map(PagePoolChunk.BYTES, PagePoolChunk.BYTES);
-        if (hugePages) {
-            MemoryAdvice.preferHugePages(base, PagePoolChunk.BYTES);
-        }
-        return new PagePoolChunk(base);
+        return new PagePoolChunk(MmapSyscalls.map(PagePoolChunk.BYTES, PagePoolChunk.BYTES), hugePages);
     }
 
     private void unmap(PagePoolChunk chunk) {

@@ -8,12 +8,17 @@ final class PagePoolChunk {
     static final long BYTES = (long) PAGES * PagePool.PAGE_BYTES;
 
     final long base;
+    private final boolean prefersHugePages;
     private long freeMask = -1;
     /** The free pages whose memory was returned to the operating system. */
     private long discardedMask;
 
-    PagePoolChunk(long base) {
+    PagePoolChunk(long base, boolean prefersHugePages) {
         this.base = base;
+        this.prefersHugePages = prefersHugePages;
+        if (prefersHugePages) {
+            MemoryAdvice.preferHugePages(base, BYTES);
+        }
     }
 
     static long baseOf(long address) {
@@ -38,6 +43,9 @@ final class PagePoolChunk {
         int first = Long.numberOfTrailingZeros(candidates);
         long bits = bits(first, pages);
         freeMask &= ~bits;
+        if (prefersHugePages && discardedMask != 0 && (discardedMask & ~bits) == 0) {
+            MemoryAdvice.preferHugePages(base, BYTES);
+        }
         discardedMask &= ~bits;
         return base + (long) first * PagePool.PAGE_BYTES;
     }
@@ -48,6 +56,9 @@ final class PagePoolChunk {
 
     /** Returns the memory of at most this many free pages to the operating system; returns how many. */
     int discardFree(int pagesMax) {
+        if (discardedMask == 0 && freeMask != 0) {
+            MemoryAdvice.avoidHugePages(base, BYTES);
+        }
         int discardedCount = 0;
         for (long pages = freeMask & ~discardedMask;
                 pages != 0 && discardedCount < pagesMax;

@@ -1,9 +1,13 @@
 package io.synap.engine.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.engine.RandomTestSeed;
 import io.synap.protocol.memory.RawMemory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -101,6 +105,38 @@ final class SlabAllocatorTest {
             RawMemory.fill(pool.allocate(1), PagePool.PAGE_BYTES, (byte) 1);
         }
         assertThat(pool.reservedBytes()).isEqualTo(full);
+    }
+
+    @Test
+    void theKernelMayNotCollapseAMemoryChunkIntoHugePagesWhileItHasDiscardedPages() throws IOException {
+        assumeTrue(Files.exists(Path.of("/sys/kernel/mm/transparent_hugepage")), "needs transparent huge pages");
+        long base = MmapSyscalls.map(PagePoolChunk.BYTES, PagePoolChunk.BYTES);
+        try {
+            PagePoolChunk chunk = new PagePoolChunk(base, /* prefersHugePages= */ true);
+            assertThat(mappingFlags(base)).contains("hg");
+            assertThat(chunk.discardFree(2)).isEqualTo(2);
+            chunk.allocate(1);
+            assertThat(mappingFlags(base)).contains("nh");
+            chunk.allocate(1);
+            assertThat(mappingFlags(base)).contains("hg");
+        } finally {
+            MmapSyscalls.unmap(base, PagePoolChunk.BYTES);
+        }
+    }
+
+    /** Source: proc_pid_smaps(5). */
+    private static List<String> mappingFlags(long address) throws IOException {
+        boolean isInside = false;
+        for (String line : Files.readAllLines(Path.of("/proc/self/smaps"))) {
+            List<String> words = List.of(line.split("[- ]", -1));
+            if (words.getFirst().matches("\\p{XDigit}+")) {
+                isInside = Long.parseUnsignedLong(words.get(0), 16) <= address
+                        && address < Long.parseUnsignedLong(words.get(1), 16);
+            } else if (isInside && line.startsWith("VmFlags:")) {
+                return words;
+            }
+        }
+        throw new AssertionError("the address is not mapped");
     }
 
     private static void check(Block block) {
