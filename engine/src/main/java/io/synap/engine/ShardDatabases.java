@@ -7,6 +7,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.kv.StagedCollection;
 import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.MixedPageHeap;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardDatabases {
     final LruLfuClock accessClock;
-    private final PagePool pool;
+    /** The pages that the databases share. */
+    private final MixedPageHeap heap;
+
     private final long hashSeed;
     private final DataTypeStore.ReadinessListener readiness;
     /** The databases by number, up to the highest that was created. The array is copied on write. */
@@ -29,7 +32,7 @@ public final class ShardDatabases {
 
     ShardDatabases(PagePool pool, long hashSeed, LruLfuClock accessClock, DataTypeStore.ReadinessListener readiness) {
         this.readiness = readiness;
-        this.pool = pool;
+        this.heap = new MixedPageHeap(pool);
         this.hashSeed = hashSeed;
         this.accessClock = accessClock;
     }
@@ -38,7 +41,7 @@ public final class ShardDatabases {
     ShardDatabase get(int number) {
         ShardDatabase database = find(number);
         if (database == null) {
-            database = new ShardDatabase(new KeySpace(pool, hashSeed, accessClock), readiness);
+            database = new ShardDatabase(new KeySpace(heap, hashSeed, accessClock), readiness);
             @Nullable ShardDatabase[] next = Arrays.copyOf(databases, Math.max(databases.length, number + 1));
             next[number] = database;
             databases = next;
@@ -166,7 +169,8 @@ public final class ShardDatabases {
     }
 
     boolean reclaimMemory() {
-        return sum(keys -> keys.reclaimMemory() ? 1 : 0) > 0;
+        boolean more = sum(keys -> keys.reclaimMemory() ? 1 : 0) > 0;
+        return heap.defragment() || more;
     }
 
     void clear() {
@@ -179,6 +183,6 @@ public final class ShardDatabases {
 
     /** The off-heap memory that the slab allocators of all databases hold, in bytes. */
     long slabBytes() {
-        return sum(KeySpace::slabBytes);
+        return sum(KeySpace::slabBytes) + heap.unusedBytes();
     }
 }

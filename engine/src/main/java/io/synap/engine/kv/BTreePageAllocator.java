@@ -1,7 +1,7 @@
 package io.synap.engine.kv;
 
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.engine.memory.PagePool;
+import io.synap.engine.memory.MixedPageHeap;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
 import java.util.Queue;
@@ -41,9 +41,9 @@ public final class BTreePageAllocator {
     /** The most pages that were allocated at once since the last compaction. */
     private long peakPages;
 
-    public BTreePageAllocator(PagePool pool) {
-        this.slab = new SlabAllocator(pool);
-        this.largeValues = new LargeValueAllocator(pool);
+    public BTreePageAllocator(MixedPageHeap heap) {
+        this.slab = new SlabAllocator(heap);
+        this.largeValues = new LargeValueAllocator(heap);
     }
 
     /** The slab memory that is held for pages and large values, in bytes. */

@@ -5,7 +5,7 @@ import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.LargeValueHandle;
-import io.synap.engine.memory.PagePool;
+import io.synap.engine.memory.MixedPageHeap;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.state.ShardDigestRange;
@@ -64,15 +64,15 @@ public final class KeySpace {
     /** The number of collections that are stored in B-trees. */
     private long treeCollectionCount;
 
-    public KeySpace(PagePool pool, long hashSeed, LruLfuClock accessClock) {
-        this.entrySlab = new SlabAllocator(pool);
-        this.segmentSlab = new SlabAllocator(pool);
-        this.deadlineSlab = new SlabAllocator(pool);
-        this.largeValues = new LargeValueAllocator(pool);
+    public KeySpace(MixedPageHeap heap, long hashSeed, LruLfuClock accessClock) {
+        this.entrySlab = new SlabAllocator(heap);
+        this.segmentSlab = new SlabAllocator(heap);
+        this.deadlineSlab = new SlabAllocator(heap);
+        this.largeValues = new LargeValueAllocator(heap);
         this.table = new KeyHashTable(segmentSlab, hashSeed);
         this.deadlines = new OrderedIndex(deadlineSlab);
         this.fieldDeadlines = new OrderedIndex(deadlineSlab);
-        this.pages = new BTreePageAllocator(pool);
+        this.pages = new BTreePageAllocator(heap);
         this.accessClock = accessClock;
     }
 
@@ -170,7 +170,8 @@ public final class KeySpace {
                 return track(hash, old);
             }
         }
-        long entry = buildEntry(key, keyLength, version, deadline, patch, accessStats);
+        long entry = allocateEntry(slot, keyLength, deadline, patch.totalLength());
+        buildEntry(entry, key, keyLength, version, deadline, patch, accessStats);
         if (slot == 0) {
             table.insert(hash, entry);
         } else {
@@ -256,7 +257,7 @@ public final class KeySpace {
         }
         int valueBytes = KeyValueEntry.isLarge(block) ? PIECES_ADDRESS_BYTES : KeyValueEntry.valueLength(block);
         int bytes = KeyValueEntry.blockBytes(keyLength, KeyValueEntry.hasDeadline(block), valueBytes);
-        long entry = entrySlab.allocate(bytes);
+        long entry = entrySlab.allocateExact(bytes);
         RawMemory.copy(block, entry, bytes);
         RawMemory.putLong(slot, HashTableSegment.slotValue(hash, entry));
         entrySlab.free(block);
@@ -315,8 +316,7 @@ public final class KeySpace {
             // Compare the lengths first, because the block size is in the page header, which is seldom in the CPU
             // cache.
             if (valueLength != KeyValueEntry.valueLength(entry)
-                    && !SlabAllocator.hasSameSizeClass(
-                            entry, KeyValueEntry.blockBytes(keyLength, hasDeadline, valueLength))) {
+                    && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, hasDeadline, valueLength))) {
                 return false;
             }
             long value = KeyValueEntry.value(entry);
@@ -337,11 +337,19 @@ public final class KeySpace {
         return true;
     }
 
-    private long buildEntry(long key, int keyLength, long version, long deadline, ValuePatch patch, int accessStats) {
+    private long allocateEntry(long slot, int keyLength, long deadline, int valueLength) {
+        int bytes = KeyValueEntry.blockBytes(
+                keyLength, deadline != 0, isLarge(valueLength) ? PIECES_ADDRESS_BYTES : valueLength);
+        // An entry that grows in small steps gets the whole size of its class, so that it is seldom copied.
+        return slot != 0 && SlabAllocator.hasSameSizeClass(entryAt(slot), bytes)
+                ? entrySlab.allocate(bytes)
+                : entrySlab.allocateExact(bytes);
+    }
+
+    private void buildEntry(
+            long entry, long key, int keyLength, long version, long deadline, ValuePatch patch, int accessStats) {
         int valueLength = patch.totalLength();
         boolean large = isLarge(valueLength);
-        // For a large value, the entry holds only its 8-byte address.
-        long entry = entrySlab.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : valueLength));
         KeyValueEntry.putHeader(
                 entry,
                 version,
@@ -358,7 +366,7 @@ public final class KeySpace {
                     reusesLargeValue
                             ? KeyValueEntry.largeValueAddress(patch.base)
                             : buildLargeValue(valueLength, patch));
-            return entry;
+            return;
         }
         long value = KeyValueEntry.value(entry);
         int baseLength = patch.baseLength();
@@ -369,7 +377,6 @@ public final class KeySpace {
             RawMemory.fill(value + baseLength, patch.offset - baseLength, (byte) 0);
         }
         RawMemory.copy(patch.source, value + patch.offset, patch.length);
-        return entry;
     }
 
     /** Allocates a large value, which is stored in 64 KiB pieces outside its entry, and fills it from the patch. */

@@ -37,9 +37,12 @@ public final class LargeValueAllocator {
     private static final int HEADER_BYTES = 48;
 
     /**
-     * The largest last chunk that is stored in a slab block: two such blocks and the 64-byte slab header fill a page.
+     * The largest last chunk whose logical size is that of a slab block. A larger one counts as a page.
      */
-    private static final int TAIL_BLOCK_BYTES_MAX = CHUNK_BYTES / 2 - 32;
+    private static final int LOGICAL_TAIL_BYTES_MAX = CHUNK_BYTES / 2 - 32;
+
+    /** The largest last chunk that is stored in a slab block. */
+    private static final int TAIL_BLOCK_BYTES_MAX = CHUNK_BYTES - SizeClasses.HEADER_BYTES;
 
     private static final int INLINE_TABLE_BYTES_MAX = 16 << 10;
     private static final int CHUNKS_FREED_PER_CHANGE = 32;
@@ -57,6 +60,12 @@ public final class LargeValueAllocator {
     public LargeValueAllocator(PagePool pool) {
         this.pool = pool;
         this.slab = new SlabAllocator(pool);
+    }
+
+    /** Creates an allocator whose slab blocks share the pages of this heap. */
+    public LargeValueAllocator(MixedPageHeap heap) {
+        this.pool = heap.pool;
+        this.slab = new SlabAllocator(heap);
     }
 
     /** Creates a value with undefined content and one reference. */
@@ -80,10 +89,12 @@ public final class LargeValueAllocator {
         long extended = tableHasCapacity(value, chunks) ? value : enlargeTable(value, chunks);
         int tailBytes = chunkBytes(oldLength, lastChunk);
         int extendedTailBytes = chunkBytes(length, lastChunk);
-        if (chunkCapacity(tailBytes) != chunkCapacity(extendedTailBytes)) {
-            long slot = chunkSlot(extended, lastChunk);
-            long old = RawMemory.getLong(slot);
-            long chunk = allocateChunk(extendedTailBytes);
+        long slot = chunkSlot(extended, lastChunk);
+        long old = RawMemory.getLong(slot);
+        if (tailBytes <= TAIL_BLOCK_BYTES_MAX && !SlabAllocator.fits(old, extendedTailBytes)) {
+            // The block gets the whole size of its class, so that further extensions seldom copy it.
+            long chunk =
+                    extendedTailBytes <= TAIL_BLOCK_BYTES_MAX ? slab.allocate(extendedTailBytes) : pool.allocate(1);
             RawMemory.copy(old, chunk, tailBytes);
             freeChunk(old, tailBytes);
             RawMemory.putLong(slot, chunk);
@@ -210,14 +221,14 @@ public final class LargeValueAllocator {
         }
     }
 
-    /** The size in memory of a value of this length. */
+    /** The logical size of a value of this length. */
     public static long bytes(int length) {
         int chunks = chunkCount(length);
         int tailBytes = chunkBytes(length, chunks - 1);
         long table = hasSeparateTablePage(chunks)
                 ? SizeClasses.blockBytes(HEADER_BYTES) + CHUNK_BYTES
                 : SizeClasses.blockBytes(HEADER_BYTES + chunks * 8);
-        return table + (chunks - 1L) * CHUNK_BYTES + chunkCapacity(tailBytes);
+        return table + (chunks - 1L) * CHUNK_BYTES + logicalChunkBytes(tailBytes);
     }
 
     /** Mixes a value into a digest. A sampled digest covers only some of the chunks. */
@@ -284,7 +295,7 @@ public final class LargeValueAllocator {
     }
 
     private long allocateChunk(int bytes) {
-        return bytes <= TAIL_BLOCK_BYTES_MAX ? slab.allocate(bytes) : pool.allocate(1);
+        return bytes <= TAIL_BLOCK_BYTES_MAX ? slab.allocateExact(bytes) : pool.allocate(1);
     }
 
     private void freeChunk(long chunk, int bytes) {
@@ -295,8 +306,8 @@ public final class LargeValueAllocator {
         }
     }
 
-    private static int chunkCapacity(int bytes) {
-        return bytes <= TAIL_BLOCK_BYTES_MAX ? SizeClasses.blockBytes(bytes) : CHUNK_BYTES;
+    private static int logicalChunkBytes(int bytes) {
+        return bytes <= LOGICAL_TAIL_BYTES_MAX ? SizeClasses.blockBytes(bytes) : CHUNK_BYTES;
     }
 
     private int freeChunks(long value, int budget) {

@@ -1,11 +1,16 @@
 package io.synap.engine.memory;
 
 import io.synap.protocol.memory.RawMemory;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Allocates blocks of fixed size classes in pages of the pool. Confined to its shard's lock.
  *
- * <p>A page contains blocks of one size class after a 64-byte header, which is found by masking a block's address. A
+ * <p>A size class starts in the pages of a {@link MixedPageHeap}. It gets pages of its own once its blocks would fill
+ * {@value #OWN_PAGES_MIN} of them, so that its partly used page is a small share of its memory.
+ *
+ * <p>Such a page contains blocks of one size class after a 64-byte header, which is found by masking a block's address. A
  * page without used blocks is returned to the pool at once. The sizes and addresses of blocks are multiples of 16
  * bytes.
  *
@@ -56,8 +61,13 @@ public final class SlabAllocator {
     /** The number of sparse pages compared to find the emptiest one. */
     private static final int SPARSE_COMPARED_MAX = 8;
 
-    private static final int SLICE_BLOCKS_MAX = 16;
-    private static final int SLICE_BYTES_MAX = 1 << 14;
+    private static final int OWN_PAGES_MIN = 8;
+
+    /** Sweeping a mixed page visits its blocks, so it counts as freeing this many pages. */
+    private static final int PAGES_PER_SWEEP = 8;
+
+    static final int SLICE_BLOCKS_MAX = 16;
+    static final int SLICE_BYTES_MAX = 1 << 14;
 
     /** Most slabs of a shard never get a page. They share these arrays, which are only read. */
     private static final long[] NO_LISTS = new long[4 * SizeClasses.COUNT];
@@ -65,6 +75,12 @@ public final class SlabAllocator {
     private static final int[] NO_PAGES = new int[SizeClasses.COUNT];
 
     private final PagePool pool;
+    private final boolean sharesHeap;
+    /** A heap that is not shared is created with the first block. */
+    private @Nullable MixedPageHeap heap;
+
+    private MixedPageHeap.@Nullable Tenant tenant;
+
     /** The first page of each list. */
     private long[] listHeads = NO_LISTS;
 
@@ -76,20 +92,39 @@ public final class SlabAllocator {
 
     private int evacuationOffset;
 
+    /** Creates a slab that has its mixed pages for itself. */
     public SlabAllocator(PagePool pool) {
         this.pool = pool;
+        this.sharesHeap = false;
     }
 
-    /** The physical bytes that this slab has allocated from the pool. */
+    /** Creates a slab that shares mixed pages. The heap's creator defragments it, and counts its unused bytes. */
+    public SlabAllocator(MixedPageHeap heap) {
+        this.pool = heap.pool;
+        this.sharesHeap = true;
+        this.heap = heap;
+    }
+
+    /** The physical bytes of this slab's pages, and of its blocks in shared pages. */
     public long pageBytes() {
-        return pageCount * PagePool.PAGE_BYTES;
+        return pageCount * PagePool.PAGE_BYTES
+                + (tenant == null ? 0 : tenant.bytes())
+                + (sharesHeap || heap == null ? 0 : heap.unusedBytes());
     }
 
-    /** Allocates a block of at least this size, at most {@link SizeClasses#BLOCK_BYTES_MAX}. */
+    /** Allocates a block of {@link SizeClasses#blockBytes} for this size, at most {@link SizeClasses#BLOCK_BYTES_MAX}. */
     public long allocate(int bytes) {
+        return allocateExact(SizeClasses.blockBytes(bytes));
+    }
+
+    /** Like {@link #allocate}, but the block may have no space beyond these bytes; see {@link #fits}. */
+    public long allocateExact(int bytes) {
         int sizeClass = SizeClasses.classOf(bytes);
         long page = listHeads[OPEN + sizeClass];
         if (page == 0) {
+            if (listHeads[SPARSE + sizeClass] == 0 && belongsInMixedPages(sizeClass)) {
+                return allocateMixed(bytes, sizeClass);
+            }
             page = reuseOrAddPage(sizeClass);
         }
         long block = RawMemory.getLong(page + FREE_LIST_OFFSET);
@@ -109,6 +144,10 @@ public final class SlabAllocator {
     }
 
     public void free(long block) {
+        if (MixedPageHeap.contains(block)) {
+            Objects.requireNonNull(heap).free(Objects.requireNonNull(tenant), block);
+            return;
+        }
         long page = block & -PagePool.PAGE_BYTES;
         int sizeClass = RawMemory.getInt(page);
         int blocks = SizeClasses.blocksOf(sizeClass);
@@ -122,35 +161,48 @@ public final class SlabAllocator {
         } else if (used + 1 == blocks) {
             // The page was full until this block was freed.
             moveToList(page, OPEN + sizeClass);
-        } else if (2 * used < blocks && 2 * (used + 1) >= blocks) {
+        } else if (2 * used < blocks && 2 * (used + 1) >= blocks && page != evacuatingPage) {
             // The page has just dropped below half full.
             moveToList(page, SPARSE + sizeClass);
         }
     }
 
-    /** Whether a block for this many bytes would have the same size as this used block. */
+    /** Whether a used block has the size class of this many bytes, and space for them. */
+    public static boolean fits(long block, int bytes) {
+        return hasSameSizeClass(block, bytes)
+                && (!MixedPageHeap.contains(block) || bytes <= MixedPageHeap.capacityOf(block));
+    }
+
+    /** Whether a block for this many bytes would have the same size class as this used block. */
     public static boolean hasSameSizeClass(long block, int bytes) {
-        return SizeClasses.classOf(bytes) == RawMemory.getInt(block & -PagePool.PAGE_BYTES);
+        int sizeClass = MixedPageHeap.contains(block)
+                ? MixedPageHeap.sizeClassOf(block)
+                : RawMemory.getInt(block & -PagePool.PAGE_BYTES);
+        return SizeClasses.classOf(bytes) == sizeClass;
     }
 
     /**
-     * Whether a used block lies in a sparse page. Lets an owner that cannot implement {@link BlockOwner} defragment its
+     * Whether a used block lies in a sparse page of its size class. Lets an owner that cannot implement {@link BlockOwner} defragment its
      * own blocks.
      */
     public static boolean isInSparsePage(long block) {
-        return isSparse(RawMemory.getInt((block & -PagePool.PAGE_BYTES) + LIST_OFFSET));
+        return !MixedPageHeap.contains(block)
+                && isSparse(RawMemory.getInt((block & -PagePool.PAGE_BYTES) + LIST_OFFSET));
     }
 
     /**
      * Moves a few blocks out of sparse pages if there are many. Every used block must belong to the owner. False if
-     * there was nothing to do.
+     * there was nothing to do. From this call on, the defragmentation of a shared heap uses the owner too.
      */
     public boolean defragment(BlockOwner blockOwner) {
+        if (tenant != null) {
+            tenant.blockOwner = blockOwner;
+        }
         if (evacuatingPage == 0) {
             beginEvacuation();
         }
         if (evacuatingPage == 0) {
-            return false;
+            return !sharesHeap && heap != null && heap.defragment();
         }
         int blockBytes = SizeClasses.bytesOf(RawMemory.getInt(evacuatingPage));
         int limit = Math.max(1, Math.min(SLICE_BLOCKS_MAX, SLICE_BYTES_MAX / blockBytes));
@@ -168,7 +220,15 @@ public final class SlabAllocator {
 
     /** Moves all blocks to a separate slab, where they are freed later; this slab is empty then. */
     public SlabAllocator detachAll() {
-        SlabAllocator taken = new SlabAllocator(pool);
+        SlabAllocator taken = sharesHeap ? new SlabAllocator(Objects.requireNonNull(heap)) : new SlabAllocator(pool);
+        if (tenant != null) {
+            // Snapshots read the detached blocks, and the owner does not find them.
+            tenant.blockOwner = null;
+        }
+        taken.heap = heap;
+        taken.tenant = tenant;
+        heap = sharesHeap ? heap : null;
+        tenant = null;
         taken.listHeads = listHeads;
         taken.pageCountByClass = pageCountByClass;
         taken.sparsePageCountByClass = sparsePageCountByClass;
@@ -181,7 +241,7 @@ public final class SlabAllocator {
         return taken;
     }
 
-    /** Frees at most this many pages with all their blocks; returns how many. */
+    /** Frees the blocks of at most this many pages, and returns how much of the limit it used; 0 if the slab is empty. */
     public int freePages(int limit) {
         int freed = 0;
         for (int list = 0; list < listHeads.length; list++) {
@@ -192,14 +252,50 @@ public final class SlabAllocator {
                 freed++;
             }
         }
+        while (heap != null && tenant != null && freed < limit) {
+            if (tenant.bytes() > 0) {
+                heap.sweepPage(tenant);
+                freed += Math.min(PAGES_PER_SWEEP, limit - freed);
+            }
+            if (tenant.bytes() == 0) {
+                heap.removeTenant(tenant);
+                tenant = null;
+            }
+        }
         return freed;
     }
 
+    /** A block that would be alone in a page of its class leaves the rest of a mixed page to other blocks. */
+    private boolean belongsInMixedPages(int sizeClass) {
+        return SizeClasses.blocksOf(sizeClass) == 1
+                ? SizeClasses.pagesOf(sizeClass) == 1
+                : isSmallerThan(sizeClass, OWN_PAGES_MIN);
+    }
+
+    /** Whether the pages of a size class and its blocks in mixed pages add up to less than this many pages. */
+    private boolean isSmallerThan(int sizeClass, int pages) {
+        long mixedBlocks = tenant == null ? 0 : tenant.blockCount(sizeClass);
+        return mixedBlocks < (long) (pages - pageCountByClass[sizeClass]) * SizeClasses.blocksOf(sizeClass);
+    }
+
+    private long allocateMixed(int bytes, int sizeClass) {
+        if (heap == null) {
+            heap = new MixedPageHeap(pool);
+        }
+        if (tenant == null) {
+            tenant = heap.addTenant();
+        }
+        return heap.allocate(tenant, bytes, sizeClass);
+    }
+
     private void beginEvacuation() {
-        for (int sizeClass = 0; sizeClass < SizeClasses.COUNT; sizeClass++) {
+        for (int sizeClass = 0; sizeClass < SizeClasses.COUNT && pageCount > 0; sizeClass++) {
             int sparse = sparsePageCountByClass[sizeClass];
-            if (sparse > 1 && sparse * SPARSE_ONE_IN >= pageCountByClass[sizeClass]) {
-                evacuatingPage = sampleEmptiestPage(listHeads[SPARSE + sizeClass]);
+            long first = listHeads[(sparse > 0 ? SPARSE : OPEN) + sizeClass];
+            boolean hasManySparse = sparse > 1 && sparse * SPARSE_ONE_IN >= pageCountByClass[sizeClass];
+            // A class that has shrunk gives up its partly used pages; their blocks move to mixed pages.
+            if (hasManySparse || (first != 0 && isSmallerThan(sizeClass, OWN_PAGES_MIN / 2))) {
+                evacuatingPage = sampleEmptiestPage(first);
                 evacuationOffset = SizeClasses.HEADER_BYTES;
                 moveToList(evacuatingPage, EVACUATING + sizeClass);
                 return;

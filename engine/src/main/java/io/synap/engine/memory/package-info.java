@@ -1,6 +1,6 @@
 /**
  * Memory for stored data: it is mapped from the operating system and divided into pages, which all shards allocate from
- * one pool. Pages are divided into blocks of a few sizes.
+ * one pool. A page is divided into blocks of one size class, or of mixed sizes.
  */
 @NullMarked
 package io.synap.engine.memory;
