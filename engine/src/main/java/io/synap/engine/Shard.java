@@ -7,7 +7,6 @@ import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.kv.BTreePageAllocator;
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyOperationExecutor;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyValueEntry;
@@ -237,18 +236,6 @@ public final class Shard implements CollectionCursor.Owner {
     /** Whether the key exists but is expired and not removed yet. */
     public boolean isExpired(long key, int keyLength, long atTime) {
         return keys.isExpired(key, keyLength, Math.max(atTime, time));
-    }
-
-    /**
-     * Returns the entry that the policy would evict: the best of about eight random entries; 0 if there is none. For
-     * VOLATILE_TTL it is exactly the entry with the earliest deadline, which may be expired. The entry's database is
-     * selected afterwards.
-     *
-     * @param excludedEntry an entry that must not be evicted; 0 for none
-     */
-    public long selectEvictionCandidate(EvictionPolicy policy, long random, long excludedEntry, long atTime) {
-        selectDatabase(databases.databaseToEvictFrom(policy, random, excludedEntry, atTime));
-        return scanner().evictionCandidate(policy, random, excludedEntry, atTime);
     }
 
     /** Returns the allocator for the B-tree pages of the selected database's large collections. */

@@ -3,7 +3,6 @@ package io.synap.engine;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeySpace;
-import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.kv.StagedCollection;
 import io.synap.engine.memory.KeyHash;
@@ -128,33 +127,21 @@ public final class ShardDatabases {
         return database == null ? Long.MAX_VALUE : database.keys.nextDeadline();
     }
 
-    /**
-     * Samples one eviction candidate per database, and returns the database of the best one: the earliest deadline for
-     * VOLATILE_TTL, otherwise the least recently or frequently used.
-     *
-     * @param excludedEntry the address of an entry that must not be evicted; 0 for none
-     */
-    int databaseToEvictFrom(EvictionPolicy policy, long random, long excludedEntry, long time) {
-        int best = 0;
-        long highestPriority = Long.MIN_VALUE;
-        // If only database 0 exists, there is nothing to compare.
-        for (int number = 0; databases.length > 1 && number < databases.length; number++) {
-            long entry = keyCount(number) == 0
-                    ? 0
-                    : get(number).scanner.evictionCandidate(policy, random, excludedEntry, time);
-            if (entry != 0) {
-                long evictionPriority = policy == EvictionPolicy.VOLATILE_TTL
-                        ? -KeyValueEntry.deadline(entry)
-                        : accessClock.coldness(entry, time);
-                // Break ties between databases randomly.
-                if (evictionPriority > highestPriority
-                        || (evictionPriority == highestPriority && (random >>> number & 1) != 0)) {
-                    best = number;
-                    highestPriority = evictionPriority;
-                }
+    /** The number of keys that the policy may evict. From any thread. */
+    public long evictableKeyCount(EvictionPolicy policy) {
+        return policy.isVolatile() ? expiringKeyCount() : sum(keySpace -> keySpace.keyCount.get());
+    }
+
+    /** Draws a database in proportion to its keys that the policy may evict; 0 if there are none. */
+    public int drawDatabase(EvictionPolicy policy, long randomBits) {
+        long rank = Math.unsignedMultiplyHigh(randomBits, evictableKeyCount(policy));
+        for (int number = 0; number < databases.length; number++) {
+            rank -= policy.isVolatile() ? expiringKeyCount(number) : keyCount(number);
+            if (rank < 0) {
+                return number;
             }
         }
-        return best;
+        return 0;
     }
 
     long digest(ShardDigestRange range) {

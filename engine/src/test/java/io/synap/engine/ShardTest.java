@@ -7,6 +7,7 @@ import com.sun.management.ThreadMXBean;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.EvictionPool;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.LargeValueHandle;
@@ -186,6 +187,35 @@ final class ShardTest {
         assertThat(store.get("k")).isEqualTo(expected.toString());
     }
 
+    /** The best of two rounds of samples; 0 if there is none. */
+    private static long entryToEvict(Shard shard, EvictionPolicy policy, long random, long excludedEntry, long now) {
+        EvictionPool pool = new EvictionPool();
+        shard.scanner().sampleForEviction(policy, random, excludedEntry, now, pool);
+        shard.scanner().sampleForEviction(policy, ~random, excludedEntry, now, pool);
+        return pool.isEmpty() ? 0 : shard.scanner().entryToEvict(policy, pool.takeBest(), excludedEntry, now);
+    }
+
+    @Test
+    void aCandidateThatWasReadOrWrittenSinceItsSampleIsNotEvicted() {
+        Shard shard = store.shardOf("{k}");
+        List.of("{k}read", "{k}written", "{k}idle").forEach(key -> store.set(key, "v"));
+        store.now += 60_000;
+        EvictionPool pool = new EvictionPool();
+        for (int random = 0; random < 2; random++) {
+            shard.scanner().sampleForEviction(EvictionPolicy.ALLKEYS_LRU, random, 0, store.now, pool);
+        }
+        assertThat(store.get("{k}read")).isEqualTo("v");
+        store.set("{k}written", "w");
+        List<String> evicted = new ArrayList<>();
+        while (!pool.isEmpty()) {
+            long entry = shard.scanner().entryToEvict(EvictionPolicy.ALLKEYS_LRU, pool.takeBest(), 0, store.now);
+            if (entry != 0) {
+                evicted.add(new String(EngineFixture.keyOf(entry), StandardCharsets.UTF_8));
+            }
+        }
+        assertThat(evicted).containsExactly("{k}idle");
+    }
+
     @Test
     void lruPolicySelectsTheLeastRecentlyUsedKeyForEviction() {
         Shard shard = store.shardOf("{k}");
@@ -194,7 +224,7 @@ final class ShardTest {
         for (int i = 0; i < 3; i++) {
             store.set("{k}" + i, "v");
         }
-        long entry = shard.selectEvictionCandidate(EvictionPolicy.ALLKEYS_LRU, 5, 0, store.now);
+        long entry = entryToEvict(shard, EvictionPolicy.ALLKEYS_LRU, 5, 0, store.now);
         assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}cold");
         assertThat(KeyValueEntry.idleMillis(entry, store.now)).isEqualTo(60_000);
         assertThat(store.get("{k}cold")).isEqualTo("v");
@@ -225,7 +255,7 @@ final class ShardTest {
                 }
             }
             Shard shard = lfu.shardOf("{k}");
-            long entry = shard.selectEvictionCandidate(EvictionPolicy.ALLKEYS_LFU, 5, 0, lfu.now);
+            long entry = entryToEvict(shard, EvictionPolicy.ALLKEYS_LFU, 5, 0, lfu.now);
             assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}2");
             Integer frequency = lfu.withEntry("{k}1", KeyValueEntry::accessFrequency);
             assertThat(frequency).isGreaterThan(5);
@@ -236,13 +266,13 @@ final class ShardTest {
     void volatileTtlEvictsTheKeyThatExpiresFirst() {
         Shard shard = store.shardOf("{k}");
         store.set("{k}stays", "v");
-        assertThat(shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now))
+        assertThat(entryToEvict(shard, EvictionPolicy.VOLATILE_TTL, 1, 0, store.now))
                 .isZero();
         store.setExpiring("{k}late", "v", 200);
         store.setExpiring("{k}soon", "v", 100);
-        long entry = shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
+        long entry = entryToEvict(shard, EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
         assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}soon");
-        assertThat(shard.selectEvictionCandidate(EvictionPolicy.NOEVICTION, 1, 0, store.now))
+        assertThat(entryToEvict(shard, EvictionPolicy.NOEVICTION, 1, 0, store.now))
                 .isZero();
     }
 
@@ -252,15 +282,15 @@ final class ShardTest {
         for (int i = 0; i < 5000; i++) {
             store.set("{k}" + i, "v");
         }
-        assertThat(shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_LRU, 1, 0, store.now))
+        assertThat(entryToEvict(shard, EvictionPolicy.VOLATILE_LRU, 1, 0, store.now))
                 .isZero();
         store.setExpiring("{k}a", "v", 100);
         store.setExpiring("{k}b", "v", 200);
-        long spared = shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
+        long spared = entryToEvict(shard, EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
         for (EvictionPolicy policy :
                 List.of(EvictionPolicy.VOLATILE_LRU, EvictionPolicy.VOLATILE_LFU, EvictionPolicy.VOLATILE_RANDOM)) {
             for (int random = 0; random < 100; random++) {
-                assertThat(EngineFixture.keyOf(shard.selectEvictionCandidate(policy, random, spared, store.now)))
+                assertThat(EngineFixture.keyOf(entryToEvict(shard, policy, random, spared, store.now)))
                         .asString()
                         .isEqualTo("{k}b");
             }
@@ -280,7 +310,7 @@ final class ShardTest {
             Shard shard = lru.shardOf("{k}");
             List<String> chosen = new ArrayList<>();
             for (int random = 0; random < 200; random++) {
-                long entry = shard.selectEvictionCandidate(EvictionPolicy.VOLATILE_LRU, random, 0, lru.now);
+                long entry = entryToEvict(shard, EvictionPolicy.VOLATILE_LRU, random, 0, lru.now);
                 chosen.add(new String(EngineFixture.keyOf(entry), StandardCharsets.UTF_8));
             }
             assertThat(chosen).filteredOn(key -> key.contains("idle")).hasSizeGreaterThan(190);

@@ -29,6 +29,11 @@ public enum EvictionPolicy {
         };
     }
 
+    /** Whether it prefers no key to another. */
+    public boolean isRandom() {
+        return this == ALLKEYS_RANDOM || this == VOLATILE_RANDOM;
+    }
+
     /** Whether keys count their accesses, instead of storing the time of the last one. */
     public boolean countsFrequency() {
         return this == ALLKEYS_LFU || this == VOLATILE_LFU;

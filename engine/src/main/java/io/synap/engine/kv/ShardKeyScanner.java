@@ -25,10 +25,9 @@ public final class ShardKeyScanner {
     private static final int SLOTS_PER_ITEM = 8;
 
     private static final int RANDOM_SLOTS_MAX = 1 << 16;
-    private static final int SAMPLES = 8;
 
-    /** The number of neighbouring entries sampled from each random position. */
-    private static final int CONSECUTIVE_SAMPLES = 4;
+    /** The number of eviction candidates that one visit of a database samples. */
+    private static final int SAMPLES = 4;
 
     private final KeySpace keys;
     private final OrderedIndex.Item deadlineItem = new OrderedIndex.Item();
@@ -135,64 +134,89 @@ public final class ShardKeyScanner {
         return 0;
     }
 
-    /** Returns the entry to evict under this policy, or 0 if there is none. Never returns {@code excludedEntry}. */
-    public long evictionCandidate(EvictionPolicy policy, long randomBits, long excludedEntry, long time) {
+    /**
+     * Offers a few random keys that the policy may evict to the pool, and returns how many. A random policy gets one.
+     *
+     * @param excludedEntry an entry that must not be evicted; 0 for none
+     */
+    public int sampleForEviction(
+            EvictionPolicy policy, long randomBits, long excludedEntry, long time, EvictionPool pool) {
         return switch (policy) {
             case NOEVICTION -> 0;
-            case ALLKEYS_LRU, ALLKEYS_LFU -> sampleColdest(randomBits, excludedEntry, time);
-            case ALLKEYS_RANDOM -> randomEntry(randomBits, excludedEntry, time);
-            case VOLATILE_TTL -> firstToExpire(excludedEntry);
-            case VOLATILE_LRU, VOLATILE_LFU -> sampleColdestExpiring(SAMPLES, randomBits, excludedEntry, time);
-            case VOLATILE_RANDOM -> sampleColdestExpiring(1, randomBits, excludedEntry, time);
+            case ALLKEYS_LRU, ALLKEYS_LFU -> sampleNeighbours(policy, randomBits, excludedEntry, time, pool);
+            case ALLKEYS_RANDOM -> offer(policy, randomEntry(randomBits, excludedEntry, time), time, pool);
+            case VOLATILE_LRU, VOLATILE_LFU, VOLATILE_TTL, VOLATILE_RANDOM ->
+                sampleExpiring(policy, randomBits, excludedEntry, time, pool);
         };
     }
 
     /**
-     * Returns the coldest of the sampled keys with a TTL. Samples the deadline index, because few keys in the hash
-     * table may have a TTL.
+     * Returns the entry to evict for a candidate of this database, or 0 if the candidate is outdated. For VOLATILE_TTL
+     * it is the entry with the earliest deadline. It may be expired, and is never {@code excludedEntry}.
      */
-    private long sampleColdestExpiring(int samples, long randomBits, long excludedEntry, long time) {
-        long coldest = 0;
-        long maxColdness = -1;
-        for (int i = 0; i < samples && keys.deadlines.sample(KeyHash.mix(randomBits, i), deadlineItem); i++) {
-            long entry = entryOf(deadlineItem);
-            long entryColdness = keys.accessClock.coldness(entry, time);
-            if (entry != excludedEntry && entryColdness > maxColdness) {
-                maxColdness = entryColdness;
-                coldest = entry;
-            }
+    public long entryToEvict(EvictionPolicy policy, EvictionPool.Candidate candidate, long excludedEntry, long time) {
+        long slot = keys.table.slotOfVersion(candidate.hash, candidate.version);
+        if (slot == 0) {
+            return 0;
         }
-        return coldest != 0 ? coldest : firstToExpire(excludedEntry);
+        long entry = KeySpace.entryAt(slot);
+        if (entry == excludedEntry
+                || (policy.isVolatile() && !KeyValueEntry.hasDeadline(entry))
+                || evictionPriority(policy, entry, time) < candidate.priority) {
+            return 0;
+        }
+        return policy == EvictionPolicy.VOLATILE_TTL ? firstToExpire(excludedEntry) : entry;
     }
 
-    /** Returns the least recently or least frequently used of a few sampled entries. */
-    private long sampleColdest(long randomBits, long excludedEntry, long time) {
-        long coldest = 0;
-        long maxColdness = -1;
-        long seed = randomBits;
-        for (int i = 0; i < SAMPLES; i += CONSECUTIVE_SAMPLES) {
-            seed = KeyHash.mix(seed, i);
-            long segment = keys.table.segment(seed);
-            int slotIndex = randomSlotIndex(seed);
-            int sampledCount = 0;
-            for (int n = 0; n < HashTableSegment.SLOTS && sampledCount < CONSECUTIVE_SAMPLES; n++) {
-                long slot = HashTableSegment.slot(segment, slotIndex);
-                slotIndex = HashTableSegment.next(slotIndex);
-                if (slot == 0
-                        || HashTableSegment.entry(slot) == excludedEntry
-                        || KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
-                    continue;
-                }
-                sampledCount++;
-                long entry = HashTableSegment.entry(slot);
-                long entryColdness = keys.accessClock.coldness(entry, time);
-                if (entryColdness > maxColdness) {
-                    maxColdness = entryColdness;
-                    coldest = entry;
-                }
+    /** Samples the deadline index, because few keys in the hash table may have a TTL. */
+    private int sampleExpiring(
+            EvictionPolicy policy, long randomBits, long excludedEntry, long time, EvictionPool pool) {
+        long samples = Math.min(policy.isRandom() ? 1 : SAMPLES, keys.expiringKeyCount.get());
+        int offered = 0;
+        for (int i = 0; i < samples && keys.deadlines.sample(KeyHash.mix(randomBits, i), deadlineItem); i++) {
+            long entry = entryOf(deadlineItem);
+            offered += offer(policy, entry == excludedEntry ? firstToExpire(excludedEntry) : entry, time, pool);
+        }
+        return offered;
+    }
+
+    /** Samples the entries after a random slot. */
+    private int sampleNeighbours(
+            EvictionPolicy policy, long randomBits, long excludedEntry, long time, EvictionPool pool) {
+        long segment = keys.table.segment(KeyHash.mix(randomBits, 0));
+        int slotIndex = randomSlotIndex(randomBits);
+        int samples = Math.min(SAMPLES, HashTableSegment.count(segment));
+        int offered = 0;
+        for (int n = 0; n < HashTableSegment.SLOTS && offered < samples; n++) {
+            long entry = HashTableSegment.entry(HashTableSegment.slot(segment, slotIndex));
+            slotIndex = HashTableSegment.next(slotIndex);
+            if (entry != 0 && entry != excludedEntry && !KeyValueEntry.isExpired(entry, time)) {
+                offered += offer(policy, entry, time, pool);
             }
         }
-        return coldest != 0 ? coldest : randomEntry(randomBits, excludedEntry, time);
+        return offered;
+    }
+
+    /** Returns the number of offered entries: 0 if the entry is 0. */
+    private int offer(EvictionPolicy policy, long entry, long time, EvictionPool pool) {
+        if (entry == 0) {
+            return 0;
+        }
+        long priority = evictionPriority(policy, entry, time);
+        if (pool.accepts(priority)) {
+            long hash = keys.table.hashOf(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+            pool.add(hash, KeyValueEntry.version(entry), priority);
+        }
+        return 1;
+    }
+
+    private long evictionPriority(EvictionPolicy policy, long entry, long time) {
+        if (policy.isRandom()) {
+            return 0;
+        }
+        return policy == EvictionPolicy.VOLATILE_TTL
+                ? -KeyValueEntry.deadline(entry)
+                : keys.accessClock.coldness(entry, time);
     }
 
     private long firstToExpire(long excludedEntry) {

@@ -2,6 +2,7 @@ package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.kv.KeyScanVisitor;
+import io.synap.engine.memory.KeyHash;
 import io.synap.engine.stream.ShardRoomIndex;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -18,9 +19,6 @@ public final class CrossShardKeyScanner {
     /** The number of low cursor bits that hold the shard index. */
     private static final int SHARD_BITS = 6;
 
-    /** Selects the top 6 bits of a random number as a shard index. */
-    private static final int RANDOM_SHARD_SHIFT = 58;
-
     /** A flag in the per-shard cursor: the keys are done, and the lower bits are the number of the next room. */
     private static final long ROOM_PHASE_FLAG = 1L << 43;
 
@@ -35,6 +33,7 @@ public final class CrossShardKeyScanner {
     private final WalPositionTracker walPositions;
 
     private final ShardAccessor access;
+    private final ShardWeights weights = new ShardWeights(this::keyAndRoomCount);
 
     CrossShardKeyScanner(DataNode node, WalPositionTracker walPositions, ShardAccessor access) {
         this.access = access;
@@ -170,8 +169,23 @@ public final class CrossShardKeyScanner {
         }
     }
 
+    /** The keys of the database in a shard, and its rooms that count as keys. It takes no lock. */
+    private long keyAndRoomCount(int index) {
+        Shard shard = node.shard(index);
+        if (!shard.isServed()) {
+            return 0;
+        }
+        return shard.databases().keyCount(access.database()) + userRoomCount(shard);
+    }
+
+    private long userRoomCount(Shard shard) {
+        return roomCount(shard) == 0 ? 0 : node.internalRooms().userRoomCount(shard, access.database());
+    }
+
+    /** Searches from a shard that is drawn by its size; its keys may all be expired or invisible. */
     private boolean visitRandom(long random, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
-        int first = (int) (random >>> RANDOM_SHARD_SHIFT);
+        weights.refresh();
+        int first = Math.max(0, weights.draw(KeyHash.mix(random, 2)));
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             int index = first + i & HashSlots.SHARDS - 1;
             Shard shard = node.shard(index);
@@ -181,7 +195,7 @@ public final class CrossShardKeyScanner {
             access.lockShard(shard);
             try {
                 long entryAddress = shard.scanner().randomEntry(random, access.now());
-                long rooms = roomCount(shard);
+                long rooms = userRoomCount(shard);
                 long total = rooms + shard.databases().keyCount(access.database());
                 // Choose a room with a probability equal to the rooms' share of the shard's entries, or always if no
                 // key was found.

@@ -127,10 +127,15 @@ public final class InternalRoomRegistry {
     public long userRoomCount(int database) {
         long count = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            Shard shard = engine.shard(index);
-            count += shard.streams().roomIndex().of(database).count()
-                    - (database == 0 ? roomsIn(shard).size() : 0);
+            count += userRoomCount(engine.shard(index), database);
         }
-        return Math.max(0, count);
+        return count;
+    }
+
+    long userRoomCount(Shard shard, int database) {
+        return Math.max(
+                0,
+                shard.streams().roomIndex().of(database).count()
+                        - (database == 0 ? roomsIn(shard).size() : 0));
     }
 }

@@ -3,6 +3,7 @@ package io.synap.server.core.node;
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.EvictionPool;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.NativeBuffer;
@@ -19,10 +20,23 @@ import java.util.random.RandomGenerator;
 /**
  * Deletes keys according to the eviction policy; each deletion is logged. Confined to the thread of its accessor. It
  * locks one shard at a time, so it must run outside of transactions.
+ *
+ * <p>For each eviction it draws shards and databases in proportion to their keys, samples a few keys in each, and adds
+ * them to an {@link EvictionPool}. The best candidate is evicted, wherever it lies.
  */
 final class KeyEvictor {
-    /** Selects the top 6 bits of a random number as a shard index. */
-    private static final int RANDOM_SHARD_SHIFT = 58;
+    /** The number of keys that are sampled for one eviction. */
+    private static final int SAMPLES = 8;
+
+    /** The number of shards that are locked for those samples, at most. */
+    private static final int DRAWS_MAX = 8;
+
+    /** The key counts of all shards are contended, so they are read only once for this many evictions or milliseconds. */
+    private static final int EVICTIONS_PER_REFRESH = 32;
+
+    private static final int REFRESH_INTERVAL_MILLIS = 10;
+
+    private static final long NOTHING_REMOVED = Long.MIN_VALUE;
 
     /** The number of consecutive failed attempts after which eviction gives up, even if keys remain. */
     private static final int CONSECUTIVE_FAILURES_MAX = 2 * HashSlots.SHARDS;
@@ -41,6 +55,14 @@ final class KeyEvictor {
     private final RandomGenerator random;
     private final LongAdder evictedKeyCount;
     private final NativeBuffer scratch = new NativeBuffer(1024);
+    private final EvictionPool pool = new EvictionPool();
+    private final ShardWeights weights = new ShardWeights(this::evictableKeyCount);
+
+    /** The policy of the pool's candidates and of the weights. */
+    private EvictionPolicy sampledPolicy = EvictionPolicy.NOEVICTION;
+
+    private int evictionsSinceRefresh;
+    private long refreshedMillis;
 
     KeyEvictor(DataNode node, RandomGenerator random, LongAdder evictedKeyCount) {
         this.node = node;
@@ -82,7 +104,7 @@ final class KeyEvictor {
     }
 
     /**
-     * Evicts from random shards until {@code neededBytes} are free or {@link #CATCH_UP_EVICTIONS_MAX} applies. Returns
+     * Evicts until {@code neededBytes} are free or {@link #CATCH_UP_EVICTIONS_MAX} applies. Returns
      * false if it runs out of candidates.
      */
     private boolean evict(
@@ -98,15 +120,20 @@ final class KeyEvictor {
                 freeBytes + freed < neededBytes && (freed < neededBytes || attempts < CATCH_UP_EVICTIONS_MAX);
                 attempts++) {
             access.requireLogSpace();
-            long randomBits = random.nextLong();
-            int index = nextShardWithKeys((int) (randomBits >>> RANDOM_SHARD_SHIFT), policy);
-            if (index < 0 || consecutiveFailures == CONSECUTIVE_FAILURES_MAX) {
+            prepareSampling(policy, consecutiveFailures > 0, access.now());
+            int lastDrawn = sample(sparedKey, sparedLength, access);
+            long removed = evictBest(sparedKey, sparedLength, access);
+            if (removed == NOTHING_REMOVED && lastDrawn >= 0) {
+                // Sampling skips expired keys, which may be all that is left.
+                removed = expire(node.shard(lastDrawn), access);
+            }
+            if (removed != NOTHING_REMOVED) {
+                consecutiveFailures = 0;
+                freed += removed;
+            } else if (++consecutiveFailures == CONSECUTIVE_FAILURES_MAX
+                    || (lastDrawn < 0 && consecutiveFailures > 1)) {
                 return false;
             }
-            long before = node.shard(index).usedBytes();
-            consecutiveFailures =
-                    evictOne(index, randomBits, policy, sparedKey, sparedLength, access) ? 0 : consecutiveFailures + 1;
-            freed += before - node.shard(index).usedBytes();
         }
         return true;
     }
@@ -151,46 +178,112 @@ final class KeyEvictor {
         }
     }
 
-    private boolean evictOne(
-            int index, long randomBits, EvictionPolicy policy, long sparedKey, int sparedLength, ShardAccessor access) {
+    /** Forgets the candidates of another policy, and reads the shards' key counts again if they may have changed much. */
+    private void prepareSampling(EvictionPolicy policy, boolean hasFailed, long now) {
+        boolean isOtherPolicy = policy != sampledPolicy;
+        if (isOtherPolicy) {
+            sampledPolicy = policy;
+            pool.clear();
+        }
+        evictionsSinceRefresh++;
+        if (isOtherPolicy
+                || hasFailed
+                || evictionsSinceRefresh >= EVICTIONS_PER_REFRESH
+                || now - refreshedMillis >= REFRESH_INTERVAL_MILLIS) {
+            weights.refresh();
+            evictionsSinceRefresh = 0;
+            refreshedMillis = now;
+        }
+    }
+
+    private long evictableKeyCount(int index) {
         Shard shard = node.shard(index);
+        return isAvailable(shard) ? shard.databases().evictableKeyCount(sampledPolicy) : 0;
+    }
+
+    /** Adds random keys of the whole server to the pool. Returns the last shard that it drew; -1 if none has keys. */
+    private int sample(long sparedKey, int sparedLength, ShardAccessor access) {
+        // An empty pool gets more samples, because no earlier candidate makes up for a draw of hot keys.
+        int wanted = sampledPolicy.isRandom() ? 1 : pool.isEmpty() ? 4 * SAMPLES : SAMPLES;
+        int index = -1;
+        for (int draws = 0, sampled = 0; draws < DRAWS_MAX && sampled < wanted; draws++) {
+            index = weights.draw(random.nextLong());
+            if (index >= 0 && isAvailable(node.shard(index))) {
+                sampled += sampleShard(node.shard(index), sparedKey, sparedLength, access);
+            }
+        }
+        return index;
+    }
+
+    private int sampleShard(Shard shard, long sparedKey, int sparedLength, ShardAccessor access) {
+        access.lockShard(shard);
+        try {
+            long sparedEntry = sparedEntry(shard, sparedKey, sparedLength, access);
+            shard.selectDatabase(shard.databases().drawDatabase(sampledPolicy, random.nextLong()));
+            pool.beginSampling(shard.index(), shard.selectedDatabase());
+            return shard.scanner().sampleForEviction(sampledPolicy, random.nextLong(), sparedEntry, access.now(), pool);
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    /** The shard must be locked, with the accessor's database selected. */
+    private static long sparedEntry(Shard shard, long sparedKey, int sparedLength, ShardAccessor access) {
+        return sparedKey == 0 || HashSlots.shardOf(sparedKey, sparedLength) != shard.index()
+                ? 0
+                : shard.peek(sparedKey, sparedLength, access.now());
+    }
+
+    /** Evicts the best candidate that is not outdated. Returns the freed bytes, or {@link #NOTHING_REMOVED}. */
+    private long evictBest(long sparedKey, int sparedLength, ShardAccessor access) {
+        long freed = NOTHING_REMOVED;
+        while (freed == NOTHING_REMOVED && !pool.isEmpty()) {
+            EvictionPool.Candidate candidate = pool.takeBest();
+            if (isAvailable(node.shard(candidate.shard()))) {
+                freed = evictOne(candidate, sparedKey, sparedLength, access);
+            }
+        }
+        return freed;
+    }
+
+    private long evictOne(EvictionPool.Candidate candidate, long sparedKey, int sparedLength, ShardAccessor access) {
+        Shard shard = node.shard(candidate.shard());
         access.lockShard(shard);
         // The lock is kept until the deletion, because a write in between could make the key one that the policy
         // spares.
         shard.shardLock().hold(ShardLock.BRIEF);
         try {
-            long sparedEntry = sparedKey == 0 ? 0 : shard.peek(sparedKey, sparedLength, access.now());
-            long entry = shard.selectEvictionCandidate(policy, randomBits, sparedEntry, access.now());
-            if (entry != 0) {
-                long operation = encodeDelete(entry);
-                EncodedOperation.setDatabase(operation, shard.selectedDatabase());
-                if (access.writeWithoutAdmission(index, operation, ShardAccessor.noSink())
-                        .applied()) {
-                    evictedKeyCount.increment();
-                    return true;
-                }
+            long sparedEntry = sparedEntry(shard, sparedKey, sparedLength, access);
+            shard.selectDatabase(candidate.database());
+            long entry = shard.scanner().entryToEvict(sampledPolicy, candidate, sparedEntry, access.now());
+            if (entry == 0) {
+                return NOTHING_REMOVED;
+            }
+            long before = shard.usedBytes();
+            long operation = encodeDelete(entry);
+            EncodedOperation.setDatabase(operation, candidate.database());
+            if (access.writeWithoutAdmission(shard.index(), operation, ShardAccessor.noSink())
+                    .applied()) {
+                evictedKeyCount.increment();
+                return before - shard.usedBytes();
             }
         } catch (ShardNotServedException e) {
-            return false;
+            return NOTHING_REMOVED;
         } finally {
             shard.shardLock().release();
         }
-        // Nothing was deleted, possibly because the candidate has expired and DELETE does not see it. Run active expiry
-        // on the shard instead.
-        return access.expireDueItems(index, EXPIRY_BATCH_SIZE).applied();
+        // The candidate has expired, so DELETE does not see it.
+        return expire(shard, access);
     }
 
-    /** The next shard with keys that the policy can evict; -1 if there is none. It takes no lock. */
-    private int nextShardWithKeys(int from, EvictionPolicy policy) {
-        for (int i = 0; i < HashSlots.SHARDS; i++) {
-            int index = (from + i) % HashSlots.SHARDS;
-            Shard shard = node.shard(index);
-            if (isAvailable(shard)
-                    && (policy.isVolatile() ? shard.databases().expiringKeyCount() : shard.keyCount()) > 0) {
-                return index;
-            }
-        }
-        return -1;
+    /** Runs active expiry on a shard. Returns the freed bytes, or {@link #NOTHING_REMOVED}. */
+    private static long expire(Shard shard, ShardAccessor access) {
+        long before = shard.usedBytes();
+        return isAvailable(shard)
+                        && access.expireDueItems(shard.index(), EXPIRY_BATCH_SIZE)
+                                .applied()
+                ? before - shard.usedBytes()
+                : NOTHING_REMOVED;
     }
 
     /** Whether keys can be evicted from a shard: it is served here, and no script holds it. It takes no lock. */
