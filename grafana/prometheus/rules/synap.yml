@@ -123,6 +123,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory for data'
           runbook_url: docs/operations/alerts.md#synapmemoryfull
+      - alert: SynapMemoryLimitLowered
+        expr: |
+          synap_kv_memory_bytes{type="max_effective"} / ignoring(type) synap_kv_memory_bytes{type="max"} < 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has memory for only {{ $value | humanizePercentage }} of memory.max'
+          runbook_url: docs/operations/alerts.md#synapmemorylimitlowered
       - alert: SynapHeapFull
         expr: |
           min_over_time(synap_process_memory_bytes{type="heap_used"}[10m])

@@ -298,6 +298,27 @@ tests:
             exp_annotations:
               summary: 'ill uses 95% of its memory for data'
               runbook_url: docs/operations/alerts.md#synapmemoryfull
+  - name: SynapMemoryLimitLowered
+    interval: 1m
+    input_series:
+      - series: 'synap_kv_memory_bytes{type="max_effective",instance="ill"}'
+        values: '70x60'
+      - series: 'synap_kv_memory_bytes{type="max_effective",instance="well"}'
+        values: '100x60'
+      - series: 'synap_kv_memory_bytes{type="max",instance="ill"}'
+        values: '100x60'
+      - series: 'synap_kv_memory_bytes{type="max",instance="well"}'
+        values: '100x60'
+    alert_rule_test:
+      - alertname: SynapMemoryLimitLowered
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: warning
+            exp_annotations:
+              summary: 'ill has memory for only 70% of memory.max'
+              runbook_url: docs/operations/alerts.md#synapmemorylimitlowered
   - name: SynapHeapFull
     interval: 1m
     input_series:

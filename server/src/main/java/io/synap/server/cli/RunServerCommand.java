@@ -4,6 +4,8 @@ import io.synap.server.config.LoadedConfig;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.logging.LoggingSetup;
+import io.synap.server.core.metrics.ProcessMetrics;
+import io.synap.server.core.node.ProcessMemoryGuard;
 import io.synap.server.lifecycle.ServerVersion;
 import io.synap.server.lifecycle.SynapServer;
 import java.io.IOException;
@@ -47,6 +49,10 @@ final class RunServerCommand implements Callable<Integer> {
         SynapServer server = start(loaded);
         running = server;
         RetainedHeapLimit.watch(server.isClusterMember(), RequestHeapBudget.GLOBAL::reservedBytes);
+        new ProcessMemoryGuard(ProcessMetrics::anonymousBytes, ProcessMetrics::memoryLimitBytes).start(() -> {
+            SynapServer current = running;
+            return current == null ? null : current.memoryBudget();
+        });
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         LoggingSetup.started();

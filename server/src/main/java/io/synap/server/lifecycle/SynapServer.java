@@ -22,6 +22,7 @@ import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.metrics.MetricSourceRegistry;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.MemoryPrefaulter;
 import io.synap.server.core.performance.PerformanceMonitor;
@@ -546,6 +547,10 @@ public final class SynapServer {
     /** The port of the Redis protocol; 0 if it is disabled. */
     public int respPort() {
         return respPort;
+    }
+
+    public DataMemoryBudget memoryBudget() {
+        return storage.node().budget();
     }
 
     AccountAuthenticator accounts() {

@@ -486,7 +486,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
      * can hold.
      */
     private boolean dataNeedsLargerMember() {
-        return node.budget().freeBytes() < 0
+        return node.budget().exceedsMax()
                 && capabilitiesCache.isFromLargerMember(node.budget().usedBytes());
     }
 

@@ -15,13 +15,12 @@ import java.util.concurrent.TimeUnit;
 /** The memory and processor time of the process. Confined to the scraping thread. */
 public final class ProcessMetrics implements MetricSource {
     private static final Path STATUS = Path.of("/proc/self/status");
+    private static final Path MEMINFO = Path.of("/proc/meminfo");
     private static final Path STAT = Path.of("/proc/self/stat");
     /** The index of stime in /proc/self/stat, counted after the program's name. */
     private static final int SYSTEM_TIME_FIELD = 12;
     /** USER_HZ, which is the same on all supported architectures. */
     private static final double TICKS_PER_SECOND = 100;
-
-    private static final String RESIDENT = "VmRSS:";
 
     private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
     private final long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
@@ -74,13 +73,34 @@ public final class ProcessMetrics implements MetricSource {
 
     /** The resident memory according to the operating system; 0 if unknown. */
     public static long residentBytes() {
+        return readBytes(STATUS, "VmRSS:");
+    }
+
+    /** The resident memory without mapped files, which the kernel can drop; 0 if unknown. */
+    public static long anonymousBytes() {
+        return readBytes(STATUS, "RssAnon:");
+    }
+
+    /** The memory of the container, or of a machine without swap. Otherwise, or if it is unknown, 0. */
+    public static long memoryLimitBytes() {
+        long machineBytes = readBytes(MEMINFO, "MemTotal:");
+        long totalBytes =
+                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+        boolean isLimit = totalBytes < machineBytes || (machineBytes > 0 && readBytes(MEMINFO, "SwapTotal:") == 0);
+        return isLimit ? totalBytes : 0;
+    }
+
+    /** Reads a line such as "VmRSS: 12 kB"; 0 if there is none. */
+    private static long readBytes(Path file, String label) {
         try {
-            String status = Files.readString(STATUS);
-            int start = status.indexOf(RESIDENT) + RESIDENT.length();
-            int end = status.indexOf(" kB", start);
+            String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+            int start = text.indexOf(label);
+            int end = start < 0 ? -1 : text.indexOf(" kB", start);
             return end < 0
                     ? 0
-                    : 1024 * Long.parseLong(status.substring(start, end).strip());
+                    : 1024
+                            * Long.parseLong(
+                                    text.substring(start + label.length(), end).strip());
         } catch (IOException e) {
             return 0;
         }

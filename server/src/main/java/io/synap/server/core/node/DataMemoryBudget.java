@@ -13,6 +13,8 @@ import java.util.function.LongSupplier;
  * <p>Usage can exceed the limit in three ways: a transaction <em>overcommits</em> so that it does not stop halfway;
  * extensions (log analysis, jobs, monitoring) use their <em>reserve</em> above the limit; or the limit was lowered at
  * runtime. The <em>excess</em> is the number of bytes above the limit.
+ *
+ * <p>{@link ProcessMemoryGuard} sets a <em>ceiling</em>, which replaces the limit while it is lower.
  */
 public final class DataMemoryBudget {
     /** The length to which a consumer's error text is truncated when memory is exhausted. */
@@ -29,6 +31,7 @@ public final class DataMemoryBudget {
     private final AtomicLong baselineExcessBytes = new AtomicLong(Long.MAX_VALUE);
 
     private volatile long maxBytes;
+    private volatile long ceilingBytes = Long.MAX_VALUE;
     private volatile EvictionPolicy policy;
     private volatile int messagingPercentMax = 100;
     private volatile boolean evictionSuspended;
@@ -50,6 +53,22 @@ public final class DataMemoryBudget {
 
     public long maxBytes() {
         return maxBytes;
+    }
+
+    /** The lower of the maximum and the ceiling; 0 if there is no maximum. */
+    public long effectiveMaxBytes() {
+        return Math.min(maxBytes, ceilingBytes);
+    }
+
+    void setCeilingBytes(long bytes) {
+        // An effective maximum of 0 would mean none.
+        ceilingBytes = Math.max(1, bytes);
+    }
+
+    /** Whether the data is larger than the configured maximum, whatever the ceiling is. */
+    public boolean exceedsMax() {
+        long max = maxBytes;
+        return max != 0 && used.getAsLong() > max;
     }
 
     public EvictionPolicy policy() {
@@ -122,9 +141,9 @@ public final class DataMemoryBudget {
                 error.address(), error.length(), isShortened ? SHORT_ERROR_BYTES : ErrorTextTruncator.BYTES_MAX);
     }
 
-    /** The free size; negative above the maximum. */
+    /** The free size; negative above the effective maximum. */
     public long freeBytes() {
-        long max = maxBytes;
+        long max = effectiveMaxBytes();
         return max == 0 ? Long.MAX_VALUE : max - used.getAsLong();
     }
 }

@@ -57,7 +57,7 @@ public final class MemoryPrefaulter implements AutoCloseable {
         try {
             boolean added = true;
             while (added && !closed) {
-                long maxBytes = budget.maxBytes();
+                long maxBytes = budget.effectiveMaxBytes();
                 added = pool.addSpareChunk(maxBytes == 0 ? Long.MAX_VALUE : maxBytes);
             }
         } catch (OutOfOffHeapMemoryError e) {

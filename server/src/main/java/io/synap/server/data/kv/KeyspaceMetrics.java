@@ -27,6 +27,7 @@ public record KeyspaceMetrics(DataNode node, ExpirySweeper expiry) implements Me
                     points.add(engine.usedBytes(), "type", "used");
                     points.add(engine.reservedBytes(), "type", "reserved");
                     points.add(node.budget().maxBytes(), "type", "max");
+                    points.add(node.budget().effectiveMaxBytes(), "type", "max_effective");
                     points.add(engine.nonKeyBytes(), "type", "messages");
                     points.add(node.budget().messagingMaxBytes(), "type", "messages_max");
                 });

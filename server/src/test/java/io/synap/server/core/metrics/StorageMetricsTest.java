@@ -72,6 +72,7 @@ final class StorageMetricsTest {
             shows("kv_memory_bytes{type=\"used\"}", node.engine().usedBytes());
             shows("kv_memory_bytes{type=\"reserved\"}", node.engine().reservedBytes());
             shows("kv_memory_bytes{type=\"max\"}", node.budget().maxBytes());
+            shows("kv_memory_bytes{type=\"max_effective\"}", node.budget().effectiveMaxBytes());
             shows("kv_memory_bytes{type=\"messages\"}", node.engine().nonKeyBytes());
             shows("kv_memory_bytes{type=\"messages_max\"}", node.budget().messagingMaxBytes());
         } finally {

@@ -106,6 +106,28 @@ final class WriteAdmissionControlTest {
         }
     }
 
+    @Test
+    void writesAreRefusedOrEvictBeforeTheProcessReachesItsLimit() {
+        long mebibyte = 1 << 20;
+        // Beside the pool, the process takes 48 of its 64 MiB.
+        ProcessMemoryGuard guard =
+                new ProcessMemoryGuard(() -> 48 * mebibyte + engine.reservedBytes(), () -> 64 * mebibyte);
+        for (EvictionPolicy policy : List.of(EvictionPolicy.NOEVICTION, EvictionPolicy.ALLKEYS_LRU)) {
+            budget.change(1_000 * mebibyte, policy);
+            int refused = 0;
+            for (int i = 0; i < 3_000; i++) {
+                if (i % 100 == 0) {
+                    var _ = guard.check(budget);
+                }
+                access.refreshClockAndBudget();
+                refused += write(set(policy + ":" + i, 10_000)) == ErrorCode.OUT_OF_MEMORY ? 1 : 0;
+            }
+            assertThat(refused > 0).isEqualTo(policy == EvictionPolicy.NOEVICTION);
+            assertThat(engine.reservedBytes()).isLessThanOrEqualTo(16 * mebibyte);
+            assertThat(engine.usedBytes()).isGreaterThan(4 * mebibyte);
+        }
+    }
+
     /** Stores one large value and 1,000 small values, and sets a memory limit that leaves {@code free} bytes. */
     private void fill(EvictionPolicy policy, long free) {
         write(set("big", BIG));

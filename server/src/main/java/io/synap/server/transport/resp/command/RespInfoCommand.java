@@ -187,6 +187,7 @@ final class RespInfoCommand {
         }
         lines.put("maxmemory", max);
         lines.put("maxmemory_human", formatMebibytes(max));
+        lines.put("maxmemory_effective", node.budget().effectiveMaxBytes());
         lines.put("maxmemory_messages", node.budget().messagingMaxBytes());
         lines.put("maxmemory_policy", node.budget().policy().text());
         lines.put(

@@ -1,0 +1,68 @@
+package io.synap.server.core.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.server.core.metrics.ProcessMetrics;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+/** In a container of 512 MiB, the threshold is 480 MiB. */
+final class ProcessMemoryGuardTest {
+    private static final long MIB = 1 << 20;
+
+    private long dataMib;
+    private long processMib;
+    private long limitMib = 512;
+
+    private final DataMemoryBudget budget =
+            new DataMemoryBudget(() -> dataMib * MIB, 200 * MIB, EvictionPolicy.ALLKEYS_LRU);
+    private final ProcessMemoryGuard guard = new ProcessMemoryGuard(() -> processMib * MIB, () -> limitMib * MIB);
+
+    /** Returns the effective maximum. */
+    private long check(long data, long process) {
+        dataMib = data;
+        processMib = process;
+        var _ = guard.check(budget);
+        return budget.effectiveMaxBytes() / MIB;
+    }
+
+    @Test
+    void theDataMayGrowByWhatTheProcessHasLeft() {
+        assertThat(check(100, 300)).isEqualTo(200);
+        assertThat(check(100, 450)).isEqualTo(130);
+        assertThat(budget.freeBytes()).isEqualTo(30 * MIB);
+        assertThat(check(100, 300)).isEqualTo(200);
+    }
+
+    @Test
+    void anExcessThatEvictionDoesNotRemoveIsChargedOnce() {
+        assertThat(check(150, 490)).isEqualTo(140);
+        assertThat(budget.exceedsMax()).isFalse();
+        assertThat(check(140, 490)).isEqualTo(140);
+        assertThat(check(140, 495)).isEqualTo(135);
+        assertThat(check(135, 485)).isEqualTo(135);
+        assertThat(check(135, 495)).isEqualTo(135);
+        assertThat(check(135, 470)).isEqualTo(145);
+    }
+
+    @Test
+    void nothingFitsWhileASnapshotHoldsFlushedKeysAboveTheThreshold() {
+        assertThat(check(0, 480)).isZero();
+        assertThat(budget.freeBytes()).isLessThan(16);
+    }
+
+    @Test
+    void theMaximumAppliesAgainWhenTheProcessHasNoLimit() {
+        assertThat(check(100, 450)).isEqualTo(130);
+        limitMib = 0;
+        assertThat(check(100, 450)).isEqualTo(200);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void theKernelReportsTheAnonymousMemory() {
+        assertThat(ProcessMetrics.anonymousBytes()).isBetween(MIB, ProcessMetrics.residentBytes() + 256 * MIB);
+    }
+}
