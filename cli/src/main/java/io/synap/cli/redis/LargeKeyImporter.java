@@ -35,6 +35,7 @@ final class LargeKeyImporter {
     private final List<List<Object>> commands = new ArrayList<>();
     private boolean hasStreamEntries;
     private boolean hasStarted;
+    private boolean hasLostMemoryBytes;
 
     /**
      * Whether a consumer group's pending entry could not be recreated, because XCLAIM ignores IDs whose stream entry
@@ -82,6 +83,9 @@ final class LargeKeyImporter {
                 // Selects the key's database, and removes any temporary key left by an interrupted import.
                 var _ = target.select(key).connection.call("UNLINK", temporaryKey);
                 hasStarted = true;
+                if (items.stream().anyMatch(RdbValueElement.Event.class::isInstance)) {
+                    configureHistory();
+                }
             }
         } catch (SynapClientException e) {
             return RedisImportTarget.refusalReason(e);
@@ -99,6 +103,14 @@ final class LargeKeyImporter {
             skipReason = execute(commands.subList(from, Math.min(commands.size(), from + PIPELINE_COMMANDS)));
         }
         return skipReason;
+    }
+
+    /** Gives the temporary room the {@code memory_bytes} of the room that it replaces, or else that of the source. */
+    private void configureHistory() {
+        long replaced = RoomMemoryBytes.read(node, key.name());
+        long memoryBytes = replaced != 0 ? replaced : key.memoryBytes();
+        hasLostMemoryBytes = memoryBytes != 0
+                && RoomMemoryBytes.write(node, temporaryKey, memoryBytes).isEmpty();
     }
 
     private String execute(List<List<Object>> pipeline) {
@@ -201,5 +213,10 @@ final class LargeKeyImporter {
 
     boolean hasLostPending() {
         return hasLostPending;
+    }
+
+    /** Whether the server has refused the room's {@code memory_bytes}. */
+    boolean hasLostMemoryBytes() {
+        return hasLostMemoryBytes;
     }
 }

@@ -62,9 +62,8 @@ public final class RdbExportCommand {
     }
 
     private static int report(RdbExporter exporter, RdbFileWriter file, WriteCounter.Change change, CliOutput output) {
-        output.note(
-                "an RDB file cannot contain queues, the settings and offsets of topics, the settings of rooms, users,"
-                        + " and the server's own rooms (" + exporter.internalRooms() + ")");
+        output.note("an RDB file cannot contain queues, the settings and offsets of topics, the settings of rooms other"
+                + " than memory_bytes, users, and the server's own rooms (" + exporter.internalRooms() + ")");
         if (exporter.hasSuspendedExpiry()) {
             output.note("'import redis --follow' has suspended expiry; the file has the TTLs of its source");
         }

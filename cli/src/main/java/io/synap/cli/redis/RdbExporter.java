@@ -118,7 +118,11 @@ final class RdbExporter {
                 dumpInTransactions(node.connection, pipeline);
                 bytes = 0;
             }
-            if (each.type.equals("stream") && (each.bytes > PIPELINE_BYTES || exceedsDumpEventLimit(node, each.key))) {
+            boolean isRoom = each.type.equals("stream");
+            long memoryBytes = isRoom ? RoomMemoryBytes.read(node, each.key.name()) : 0;
+            if (memoryBytes != 0) {
+                exportWithMemoryBytes(node.connection, each.key, memoryBytes);
+            } else if (isRoom && (each.bytes > PIPELINE_BYTES || exceedsDumpEventLimit(node, each.key))) {
                 exportInPages(node.connection, each.key);
             } else if (each.isTooLargeForTransaction()) {
                 dumpWithoutTransaction(node.connection, each.key);
@@ -136,6 +140,18 @@ final class RdbExporter {
             }
         }
         progress.advance(names.size());
+    }
+
+    /** Exports a room with history in pages, because most of its events can be on disk. */
+    private void exportWithMemoryBytes(CliRespConnection synap, ImportedKey room, long memoryBytes) {
+        RdbFileWriter.Mark start = file.mark();
+        long exportedBefore = results.imported;
+        file.writeMemoryBytes(memoryBytes);
+        exportInPages(synap, room);
+        // Without its room, the setting would apply to the next key.
+        if (results.imported == exportedBefore) {
+            file.rollBack(start);
+        }
     }
 
     private static boolean exceedsDumpEventLimit(Node node, ImportedKey room) {

@@ -117,7 +117,9 @@ final class RdbImportSource implements RedisImportSource {
             for (; part != Part.END; part = file.next()) {
                 importer.checkpointIfDue(this::position);
                 if (part == Part.KEY) {
-                    importer.importKey(new ImportedKey(file.database(), file.name(), file.deadline()), file::readValue);
+                    importer.importKey(
+                            new ImportedKey(file.database(), file.name(), file.deadline(), file.memoryBytes()),
+                            file::readValue);
                 } else {
                     importer.importLibrary(file.name());
                 }

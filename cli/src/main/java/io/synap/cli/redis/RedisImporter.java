@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -24,8 +25,12 @@ final class RedisImporter {
     private static final long BATCH_BYTES = 2 << 20;
     private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A key that was sent in one command, whose reply is outstanding. */
-    private record PendingWrite(ImportedKey key, Node node, List<RdbValueElement> items) {}
+    /**
+     * A key that was sent in one command, whose reply is outstanding.
+     *
+     * @param replacesRoom whether a request for the {@code memory_bytes} of the replaced room precedes the command
+     */
+    private record PendingWrite(ImportedKey key, Node node, List<RdbValueElement> items, boolean replacesRoom) {}
 
     private final RedisImportTarget target;
     private final RedisImportCheckpoint checkpoint;
@@ -39,6 +44,7 @@ final class RedisImporter {
     private long nextSaveNanos = System.nanoTime();
 
     private long importedAtLastCheckpoint;
+    private boolean hasLostMemoryBytes;
 
     RedisImporter(
             RedisImportTarget target,
@@ -166,6 +172,9 @@ final class RedisImporter {
             skipReason = skipReason.isEmpty() ? largeKey.complete() : skipReason;
             largeKey.discard();
             recordResult(key, skipReason);
+            if (skipReason.isEmpty() && largeKey.hasLostMemoryBytes()) {
+                noteLostMemoryBytes(key);
+            }
             if (skipReason.isEmpty() && largeKey.hasLostPending()) {
                 checkpoint.skip("the key is imported, but not the pending entries of its removed events", key);
             }
@@ -185,8 +194,12 @@ final class RedisImporter {
         }
         try {
             Node node = target.select(key);
+            boolean replacesRoom = target.replaces() && isRoom(items);
+            if (replacesRoom) {
+                RoomMemoryBytes.request(node, key.name());
+            }
             node.connection.send(command);
-            batch.add(new PendingWrite(key, node, items));
+            batch.add(new PendingWrite(key, node, items, replacesRoom));
             batchBytes += bytes + key.name().length;
         } catch (SynapClientException e) {
             checkpoint.skip(RedisImportTarget.refusalReason(e), key);
@@ -194,6 +207,11 @@ final class RedisImporter {
         if (batch.size() == BATCH_KEYS_MAX || batchBytes > BATCH_BYTES) {
             flush();
         }
+    }
+
+    private static boolean isRoom(List<RdbValueElement> items) {
+        return items.getFirst() instanceof RdbValueElement.Event
+                || items.getFirst() instanceof RdbValueElement.Counters;
     }
 
     /**
@@ -216,13 +234,19 @@ final class RedisImporter {
     /** Receives the replies of the batch. A key that exists with the same content counts as imported. */
     private void flush() {
         List<PendingWrite> existing = new ArrayList<>();
+        List<Runnable> settings = new ArrayList<>();
         for (PendingWrite sent : batch) {
+            long replaced = sent.replacesRoom ? RoomMemoryBytes.receive(sent.node) : 0;
+            long memoryBytes = replaced != 0 ? replaced : sent.key.memoryBytes();
             try {
                 // For an existing key, SET NX returns null and RESTORE fails with BUSYKEY.
                 if (sent.node.connection.receive().isNull()) {
                     existing.add(sent);
                 } else {
                     recordResult(sent.key, "");
+                    if (memoryBytes != 0 && isRoom(sent.items)) {
+                        settings.add(() -> configureHistory(sent, memoryBytes));
+                    }
                 }
             } catch (SynapClientException e) {
                 if (e.code().equals("BUSYKEY")) {
@@ -234,12 +258,30 @@ final class RedisImporter {
         }
         batch.clear();
         batchBytes = 0;
+        settings.forEach(Runnable::run);
         existing.forEach(sent -> sent.node.connection.send(List.of("DUMP", sent.key.name())));
         for (PendingWrite sent : existing) {
             ValueDigest expected = new ValueDigest();
             sent.items.forEach(expected);
             recordResult(
                     sent.key, RedisImportTarget.receiveAndCompare(sent.node, expected) ? "" : RedisImportTarget.EXISTS);
+        }
+    }
+
+    private void configureHistory(PendingWrite room, long memoryBytes) {
+        Optional<Boolean> wasCreated = RoomMemoryBytes.write(room.node, room.key.name(), memoryBytes);
+        if (wasCreated.isEmpty()) {
+            noteLostMemoryBytes(room.key);
+        } else if (wasCreated.get() && room.key.deadline() != 0) {
+            // The room has expired since RESTORE, and must not return as an empty one.
+            var _ = room.node.tryCall("PEXPIREAT", room.key.name(), room.key.deadline());
+        }
+    }
+
+    private void noteLostMemoryBytes(ImportedKey room) {
+        if (!hasLostMemoryBytes) {
+            hasLostMemoryBytes = true;
+            note("the server refuses memory_bytes, so rooms such as " + room + " are imported without it");
         }
     }
 

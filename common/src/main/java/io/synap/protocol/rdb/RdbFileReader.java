@@ -1,6 +1,7 @@
 package io.synap.protocol.rdb;
 
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,7 +30,7 @@ public final class RdbFileReader {
     private static final int OPCODE_MODULE_AUX = 247;
     private static final int OPCODE_IDLE = 248;
     private static final int OPCODE_FREQ = 249;
-    private static final int OPCODE_AUX = 250;
+    static final int OPCODE_AUX = 250;
     private static final int OPCODE_RESIZEDB = 251;
     static final int OPCODE_EXPIRETIME_MS = 252;
     private static final int OPCODE_EXPIRETIME = 253;
@@ -39,10 +40,14 @@ public final class RdbFileReader {
     /** The EOF mark that a primary appends, which redis-cli cannot remove from its standard output. */
     private static final int END_MARK_BYTES = 40;
 
+    /** The name of the auxiliary field that has the {@code memory_bytes} of the next key. Redis ignores it. */
+    static final String MEMORY_BYTES_FIELD = "synap-memory-bytes";
+
     private final RdbInput in;
     private final int version;
     private long database;
     private long deadline;
+    private long memoryBytes;
     private int type;
     private byte[] name = {};
 
@@ -76,6 +81,7 @@ public final class RdbFileReader {
     /** Advances to the next key or function library, or to the end of the file. Skips metadata. */
     public Part next() {
         deadline = 0;
+        memoryBytes = 0;
         while (true) {
             type = in.readUnsignedByte();
             switch (type) {
@@ -83,10 +89,7 @@ public final class RdbFileReader {
                 case OPCODE_MODULE_AUX -> RdbValueReader.skipModule(in);
                 case OPCODE_IDLE -> skipNumbers(1);
                 case OPCODE_FREQ -> in.skip(1);
-                case OPCODE_AUX -> {
-                    var _ = in.readString();
-                    var _ = in.readStringOrSkip();
-                }
+                case OPCODE_AUX -> readAuxiliaryField();
                 case OPCODE_RESIZEDB -> skipNumbers(2);
                 // An expiry time is at least 1, because 0 means that the key has none.
                 case OPCODE_EXPIRETIME_MS -> deadline = Math.max(1, in.readLittleEndian(8));
@@ -100,6 +103,18 @@ public final class RdbFileReader {
                     name = in.readString();
                     return type == RdbTypes.LIBRARY ? Part.LIBRARY : Part.KEY;
                 }
+            }
+        }
+    }
+
+    private void readAuxiliaryField() {
+        String field = new String(in.readString(), StandardCharsets.ISO_8859_1);
+        byte[] value = in.readStringOrSkip();
+        if (field.equals(MEMORY_BYTES_FIELD)) {
+            try {
+                memoryBytes = Long.parseLong(value == null ? "" : new String(value, StandardCharsets.ISO_8859_1));
+            } catch (NumberFormatException e) {
+                throw RdbException.damaged(MEMORY_BYTES_FIELD + " is not a number");
             }
         }
     }
@@ -138,6 +153,11 @@ public final class RdbFileReader {
     /** Returns the key's expiry time in epoch milliseconds, or 0 if it has none. */
     public long deadline() {
         return deadline;
+    }
+
+    /** Returns the {@code memory_bytes} of a room that Synap has exported, or 0 if the key has none. */
+    public long memoryBytes() {
+        return memoryBytes;
     }
 
     public void readValue(Consumer<RdbValueElement> items) {

@@ -43,6 +43,13 @@ public final class RdbFileWriter {
         out.writeString(code);
     }
 
+    /** Records the {@code memory_bytes} of the room that is written next. */
+    public void writeMemoryBytes(long bytes) {
+        out.write(RdbFileReader.OPCODE_AUX);
+        out.writeString(RdbFileReader.MEMORY_BYTES_FIELD.getBytes(StandardCharsets.US_ASCII));
+        out.writeString(RdbInput.toDecimalBytes(bytes));
+    }
+
     /**
      * Writes a key whose value is a DUMP payload from {@link DumpPayloadWriter}.
      *

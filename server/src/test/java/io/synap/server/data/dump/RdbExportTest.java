@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class RdbExportTest extends RedisMigrationFixture {
 
+    private static final int LARGE_ROOM_EVENTS = 200;
+
     private String export() {
         return start("export", folder.resolve("dump.rdb")).result();
     }
@@ -87,6 +89,77 @@ final class RdbExportTest extends RedisMigrationFixture {
                         .result())
                 .contains("does not serve all hash slots", "copy of shard group 1")
                 .endsWith("[1]");
+    }
+
+    /** Exports two rooms with history, of which one is larger than the memory, and one room without. */
+    private void exportRoomsWithHistory() throws IOException {
+        startSynap("memory.max=16mb");
+        RedisSampleData synap = new RedisSampleData(ours);
+        synap.run("SCREATE {r}large MEMORYBYTES 1000000", "SCREATE {r}small MEMORYBYTES 5", "XADD {r}plain 1-1 f 1");
+        synap.run("XADD {r}small 1-1 f 1");
+        for (int i = 1; i <= LARGE_ROOM_EVENTS; i++) {
+            synap.run("XADD {r}large " + i + "-1 f " + largeValue(i));
+        }
+        assertThat(export()).endsWith("skipped 0 [0]");
+    }
+
+    private static String largeValue(int number) {
+        return "%010d".formatted(number).repeat(10_000);
+    }
+
+    private String importExported(String existing) {
+        return start(
+                        "import",
+                        "redis",
+                        folder.resolve("dump.rdb"),
+                        "--existing",
+                        existing,
+                        "--state",
+                        folder.resolve("state"))
+                .result();
+    }
+
+    private void assertMemoryBytes(String room, long bytes) throws IOException {
+        assertThat(ours.call("XINFO", "RETENTION", room)).endsWith("memorybytes\r\n:" + bytes + "\r\n");
+    }
+
+    private void assertLargeRoomIsComplete() throws IOException {
+        assertThat(ours.call("XLEN", "{r}large")).isEqualTo(":" + LARGE_ROOM_EVENTS + "\r\n");
+        for (int i = 1; i <= LARGE_ROOM_EVENTS; i++) {
+            assertThat(ours.call("XRANGE", "{r}large", i + "-1", i + "-1").contains(largeValue(i)))
+                    .as("event %d", i)
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void exportedRoomThatIsLargerThanTheMemoryIsImportedWithItsMemoryBytes() throws IOException {
+        exportRoomsWithHistory();
+        ours.call("FLUSHALL");
+
+        assertThat(importExported("keep")).endsWith("skipped 0 [0]");
+        assertLargeRoomIsComplete();
+        assertMemoryBytes("{r}large", 1_000_000);
+        assertMemoryBytes("{r}small", 5);
+        assertMemoryBytes("{r}plain", 0);
+
+        new RedisSampleData(ours)
+                .run("FLUSHALL", "SCREATE {r}large MEMORYBYTES 2000000", "SCREATE {r}plain MEMORYBYTES 7");
+        assertThat(importExported("replace")).endsWith("skipped 0 [0]");
+        assertLargeRoomIsComplete();
+        assertMemoryBytes("{r}large", 2_000_000);
+        assertMemoryBytes("{r}plain", 7);
+    }
+
+    @Test
+    void serverWithoutPersistenceImportsRoomsWithoutTheirMemoryBytes() throws IOException {
+        exportRoomsWithHistory();
+        stopSynap();
+        startSynap("persistence.enabled=false");
+
+        assertThat(importExported("keep")).contains("refuses memory_bytes").endsWith("skipped 0 [0]");
+        assertLargeRoomIsComplete();
+        assertMemoryBytes("{r}small", 0);
     }
 
     @Test

@@ -37,7 +37,19 @@ final class RespXInfoCommand {
         info.add("STREAM", -3, "Describe a room: <key> [FULL [COUNT n]].", this::stream);
         info.add("GROUPS", 3, "List the groups of a room: <key>.", this::groups);
         info.add("CONSUMERS", 4, "List the consumers of a group: <key> <group>.", this::consumers);
+        info.add("RETENTION", 3, "Show the limits of a room, as SCONFIGURE sets them: <key>.", this::retention);
         table.add(StreamDescriptors.XINFO, info);
+    }
+
+    private void retention(RespCommandContext call) {
+        StreamRoom.Config config = open(call).config();
+        reader.close();
+        RespReplyEncoder reply = call.reply();
+        reply.map(4);
+        writeField(reply, "maxlen", config.eventsMax());
+        writeField(reply, "maxbytes", config.bytesMax());
+        writeField(reply, "maxage", config.ageMillisMax());
+        writeField(reply, "memorybytes", config.memoryBytes());
     }
 
     /** Opens a room that exists. The caller must close the reader. */
