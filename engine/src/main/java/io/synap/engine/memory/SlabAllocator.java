@@ -252,8 +252,8 @@ public final class SlabAllocator {
                 freed++;
             }
         }
-        while (heap != null && tenant != null && freed < limit) {
-            if (tenant.bytes() > 0) {
+        if (heap != null && tenant != null) {
+            while (tenant.bytes() > 0 && freed < limit) {
                 heap.sweepPage(tenant);
                 freed += Math.min(PAGES_PER_SWEEP, limit - freed);
             }

@@ -36,6 +36,11 @@ public final class RoomTable {
         return marked;
     }
 
+    /** The number of {@link #marked} names. From any thread. */
+    public int markedCount() {
+        return marked.size();
+    }
+
     /** The room with this name, even if it is expired; null if there is none. */
     public @Nullable StreamRoom find(Bytes name) {
         return rooms.find(name.toArray());

@@ -158,6 +158,19 @@ final class MixedPageHeapTest {
     }
 
     @Test
+    void emptySlabLeavesTheHeapEvenIfNoPageMayBeFreed() {
+        SlabAllocator emptied = new SlabAllocator(heap);
+        long block = emptied.allocate(100);
+        int tenantAndClass = RawMemory.getInt(block - Integer.BYTES);
+        emptied.free(block);
+
+        assertThat(emptied.freePages(0)).isZero();
+
+        long next = new SlabAllocator(heap).allocate(100);
+        assertThat(RawMemory.getInt(next - Integer.BYTES)).isEqualTo(tenantAndClass);
+    }
+
+    @Test
     void onlyABlockThatWasNotAllocatedExactlyHasSpaceForItsWholeSizeClass() {
         SlabAllocator slab = new SlabAllocator(heap);
         int classBytes = SizeClasses.blockBytes(10_000);

@@ -149,7 +149,7 @@ final class MigrationTarget {
             throws IOException {
         String group = "group " + node.groups().ownGroup();
         DataMemoryBudget budget = node.budget();
-        if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.maxBytes()) {
+        if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.effectiveMaxBytes()) {
             throw new RpcRefusedException(group + " has no memory for " + bytes + " more bytes (memory.max)");
         }
         if (heapBytes > 0 && RetainedHeapLimit.isReachedWith(heapBytes)) {

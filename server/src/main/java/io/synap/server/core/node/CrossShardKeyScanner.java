@@ -169,13 +169,15 @@ public final class CrossShardKeyScanner {
         }
     }
 
-    /** The keys of the database in a shard, and its rooms that count as keys. It takes no lock. */
+    /** The keys of the database in a shard, and about the rooms that count as keys. It takes no lock. */
     private long keyAndRoomCount(int index) {
         Shard shard = node.shard(index);
         if (!shard.isServed()) {
             return 0;
         }
-        return shard.databases().keyCount(access.database()) + userRoomCount(shard);
+        // Internal rooms are marked. An exact count would look each of them up, in all shards.
+        int marked = shard.streams().roomIndex().of(access.database()).markedCount();
+        return shard.databases().keyCount(access.database()) + Math.max(0, roomCount(shard) - marked);
     }
 
     private long userRoomCount(Shard shard) {

@@ -61,8 +61,13 @@ public final class DataMemoryBudget {
     }
 
     void setCeilingBytes(long bytes) {
+        long usedBytes = used.getAsLong();
+        long excessBefore = Math.max(0, usedBytes - effectiveMaxBytes());
         // An effective maximum of 0 would mean none.
         ceilingBytes = Math.max(1, bytes);
+        // No transaction has caused the excess that a lower ceiling adds.
+        long added = Math.max(0, usedBytes - effectiveMaxBytes() - excessBefore);
+        baselineExcessBytes.updateAndGet(baseline -> baseline == Long.MAX_VALUE ? baseline : baseline + added);
     }
 
     /** Whether the data is larger than the configured maximum, whatever the ceiling is. */

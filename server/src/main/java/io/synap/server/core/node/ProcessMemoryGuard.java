@@ -73,7 +73,9 @@ public final class ProcessMemoryGuard {
         if (headroom >= 0 || peakExcessBytes == 0) {
             dataBytesMax = used + headroom;
         } else {
-            dataBytesMax = Math.max(used + headroom, dataBytesMax - Math.max(0, -headroom - peakExcessBytes));
+            // Growth is charged to the present data, which a flush can have left far below the last ceiling.
+            long growth = -headroom - peakExcessBytes;
+            dataBytesMax = Math.max(used + headroom, growth > 0 ? Math.min(dataBytesMax, used) - growth : dataBytesMax);
         }
         peakExcessBytes = headroom >= 0 ? 0 : Math.max(peakExcessBytes, -headroom);
         budget.setCeilingBytes(dataBytesMax);

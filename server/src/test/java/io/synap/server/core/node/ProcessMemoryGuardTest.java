@@ -54,6 +54,24 @@ final class ProcessMemoryGuardTest {
     }
 
     @Test
+    void growthAfterAFlushAboveTheThresholdIsChargedToTheRemainingData() {
+        assertThat(check(150, 482)).isEqualTo(148);
+        assertThat(check(0, 482)).isEqualTo(148);
+        assertThat(check(5, 487)).isZero();
+    }
+
+    @Test
+    void excessOfALoweredCeilingIsNoOvercommit() {
+        assertThat(check(150, 400)).isEqualTo(200);
+        assertThat(budget.overcommitted(0)).isZero();
+
+        assertThat(check(150, 500)).isEqualTo(130);
+
+        assertThat(budget.overcommitted(20 * MIB)).isZero();
+        assertThat(budget.overcommitted(21 * MIB)).isEqualTo(MIB);
+    }
+
+    @Test
     void theMaximumAppliesAgainWhenTheProcessHasNoLimit() {
         assertThat(check(100, 450)).isEqualTo(130);
         limitMib = 0;
