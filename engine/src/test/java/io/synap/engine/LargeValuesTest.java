@@ -77,7 +77,7 @@ final class LargeValuesTest {
         store.delete("{k}garbage");
         store.apply(new KvOperation.SetRange(KEY, length + MEBIBYTE, Bytes.utf8("b")));
 
-        assertThat(part(length - 1, MEBIBYTE + 2).replace("\0", "")).isEqualTo("ab");
+        assertThat(part(length - 1, MEBIBYTE + 2)).matches("a\0+b");
     }
 
     @Test

@@ -127,7 +127,7 @@ public final class KeyValueEntry {
 
     /** The shard's sequence when the key was last changed. */
     public static long version(long entry) {
-        long upperBits = RawMemory.getInt(entry + VALUE_LENGTH_OFFSET) >>> VALUE_LENGTH_BITS;
+        long upperBits = Integer.toUnsignedLong(RawMemory.getInt(entry + VALUE_LENGTH_OFFSET)) >>> VALUE_LENGTH_BITS;
         return upperBits << LOWER_VERSION_BITS | (RawMemory.getLong(entry) & LOWER_VERSION_MASK);
     }
 

@@ -165,8 +165,10 @@ class IncarnationAcrossGroupsTest {
         Numbers first = write(2);
         Bytes incarnation =
                 Bytes.utf8(Long.toString(groups.node(2).engine().shard(SHARD).incarnation()));
-        Eventually.until(() -> groups.node(1).records().get("incarnation") instanceof SystemRecordState record
-                && record.value().equals(incarnation));
+        Eventually.until(() -> {
+            SystemRecordState record = groups.node(1).records().get("incarnation");
+            return record != null && record.value().equals(incarnation);
+        });
         groups.stop(2);
         groups.stop(1);
         groups.startWith(config -> ServerInternals.start(config, Clock.systemUTC()));
