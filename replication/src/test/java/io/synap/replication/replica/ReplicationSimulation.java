@@ -5,6 +5,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.replication.UnusableDataDirectoryException;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -351,11 +353,10 @@ final class ReplicationSimulation implements AutoCloseable {
         if (!leader.isUp()) {
             return;
         }
-        long operations = operationsOf(leader);
         for (ReplicaStatus status : leader.replicas().status()) {
             SimulatedServer replica = server(status.name());
             if (status.stage() == ReplicaStatus.Stage.STREAMING && replica.isStreaming(leader)) {
-                long real = operations - operationsOf(replica);
+                long real = lagOf(replica);
                 if (status.applied().operations() < real
                         || status.synced().operations() < status.applied().operations()) {
                     throw new AssertionError("%s lags by %d operations, and %d are reported"
@@ -365,8 +366,14 @@ final class ReplicationSimulation implements AutoCloseable {
         }
     }
 
-    private static long operationsOf(SimulatedServer server) {
-        return server.persistence().replicationStorage(0).sequences().total();
+    /** The operations that a replica lacks at least. Across an incarnation, the sequences do not tell their number. */
+    private long lagOf(SimulatedServer replica) {
+        ShardSequenceVector applied = replica.persistence().replicationStorage(0).sequences();
+        ShardSequenceVector target = leader.persistence().replicationStorage(0).sequences();
+        return IntStream.range(0, HashSlots.SHARDS)
+                .filter(shard -> applied.get(shard) >= leader.engine().shard(shard).incarnation())
+                .mapToLong(shard -> applied.countUntil(target, shard))
+                .sum();
     }
 
     /** Whether the client has its answer, or never will. */
