@@ -17,14 +17,14 @@ final class DeliveryReceiptParserTest {
 
     @Test
     void maximumMessageIdAndDeliveryNumberAreParsed() {
-        DeliveryReceiptParser receipt = parse("281474976710655-2147483647");
-        assertThat(receipt.id()).isEqualTo((1L << 48) - 1);
+        DeliveryReceiptParser receipt = parse("9007199254740991-2147483647");
+        assertThat(receipt.id()).isEqualTo((1L << 53) - 1);
         assertThat(receipt.delivery()).isEqualTo(Integer.MAX_VALUE);
         assertThat(parse("7").delivery()).as("the current delivery").isZero();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "0", "-1", "1-", "1-0", "1-2147483648", "1-1-1", "+1", "1 ", "1000000000000000"})
+    @ValueSource(strings = {"", "0", "-1", "1-", "1-0", "1-2147483648", "1-1-1", "+1", "1 ", "10000000000000000"})
     void malformedReceiptIsRejected(String text) {
         assertThatThrownBy(() -> parse(text)).isInstanceOf(SynapException.class);
     }
