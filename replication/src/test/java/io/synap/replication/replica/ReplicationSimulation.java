@@ -368,10 +368,12 @@ final class ReplicationSimulation implements AutoCloseable {
 
     /** The operations that a replica lacks at least. Across an incarnation, the sequences do not tell their number. */
     private long lagOf(SimulatedServer replica) {
-        ShardSequenceVector applied = replica.persistence().replicationStorage(0).sequences();
+        ShardSequenceVector applied =
+                replica.persistence().replicationStorage(0).sequences();
         ShardSequenceVector target = leader.persistence().replicationStorage(0).sequences();
         return IntStream.range(0, HashSlots.SHARDS)
-                .filter(shard -> applied.get(shard) >= leader.engine().shard(shard).incarnation())
+                .filter(shard ->
+                        applied.get(shard) >= leader.engine().shard(shard).incarnation())
                 .mapToLong(shard -> applied.countUntil(target, shard))
                 .sum();
     }
