@@ -26,7 +26,7 @@ public record ClusterTime(
         return stateMillis + wallAheadMillis;
     }
 
-    /** How far the member's wall clock is ahead of the clock that clients see. */
+    /** The skew of the member's wall clock against the cluster clock; positive if it is ahead. */
     public long skewMillis() {
         return wallAheadMillis - shownAheadMillis;
     }

@@ -8,7 +8,7 @@ package io.synap.replication.raft;
  * @param replicaName the name under which its source retains the log for it
  */
 public record FullSyncProgress(Stage stage, long copiedBytes, long copyBytes, String replicaName) {
-    /** What the server is doing. */
+    /** The stage of a full sync. */
     public enum Stage {
         /** It receives history files and the snapshot. */
         COPYING,

@@ -29,7 +29,7 @@ final class SnapshotSender implements Closeable {
      */
     private static final long SHORT_LOG_BYTES = 64 << 20;
 
-    /** How long the hold stays extended after the last bytes. The replica is disconnected while it loads the snapshot. */
+    /** The retention hold's extension after the last bytes. The replica is disconnected while it loads the snapshot. */
     private static final Duration LOAD_TIME_MAX = Duration.ofHours(1);
 
     private final ReplicationStorage storage;

@@ -11,7 +11,6 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -56,12 +55,8 @@ final class ClockCorrectionCoordinator {
     private long plan(int group) throws IOException {
         RaftGroupClient groupClient = clientFactory.discover(group);
         ClusterStatus status = groupClient.fetchClusterStatus();
-        List<String> reachable = status.members().stream()
-                .filter(ClusterStatus.MemberProgress::reachable)
-                .map(progress -> progress.member().name())
-                .toList();
         long beforeMillis = ownWallMillis();
-        Map<String, MemberStatus> members = MemberCapabilitiesCache.fetchStatuses(groupClient, reachable);
+        Map<String, MemberStatus> members = MemberCapabilitiesCache.fetchReachableStatuses(groupClient, status);
         long afterMillis = ownWallMillis();
         MemberStatus leader = members.get(status.leader());
         if (leader == null) {

@@ -127,11 +127,7 @@ public final class ClusterAdmin {
         return runAsync(() -> {
             RaftGroupClient groupClient = clientFactory.discover(groupNumber);
             ClusterStatus status = groupClient.fetchClusterStatus();
-            List<String> reachable = status.members().stream()
-                    .filter(ClusterStatus.MemberProgress::reachable)
-                    .map(progress -> progress.member().name())
-                    .toList();
-            Map<String, MemberStatus> responses = MemberCapabilitiesCache.fetchStatuses(groupClient, reachable);
+            Map<String, MemberStatus> responses = MemberCapabilitiesCache.fetchReachableStatuses(groupClient, status);
             Map<String, MemberCapabilities> capabilities = new HashMap<>();
             responses.forEach((name, response) -> capabilities.put(name, response.capabilities()));
             List<SpareNodeStatus> heartbeats = fetchHeartbeats(groupClient, status);

@@ -1,6 +1,7 @@
 package io.synap.server.cluster.membership;
 
 import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
@@ -54,7 +55,16 @@ final class MemberCapabilitiesCache {
         return responses;
     }
 
-    static Map<String, MemberStatus> fetchStatuses(RaftGroupClient raftClient, List<String> names) {
+    /** Fetches the status of each member that this cluster status lists as reachable. */
+    static Map<String, MemberStatus> fetchReachableStatuses(RaftGroupClient raftClient, ClusterStatus status) {
+        List<String> reachable = status.members().stream()
+                .filter(ClusterStatus.MemberProgress::reachable)
+                .map(progress -> progress.member().name())
+                .toList();
+        return fetchStatuses(raftClient, reachable);
+    }
+
+    private static Map<String, MemberStatus> fetchStatuses(RaftGroupClient raftClient, List<String> names) {
         Map<String, MemberStatus> responses = new ConcurrentHashMap<>();
         List<Task> requests = new ArrayList<>();
         for (String name : names) {

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * plan from a replica that has it. Refusals are CLUSTER_REFUSED, and their messages call this server "it".
  */
 public final class ReplicaPromotion {
-    /** How far this server is. */
+    /** The stage of this server's promotion. */
     public enum Stage {
         /** It has committed to no plan. */
         REPLICA,

@@ -45,7 +45,7 @@ final class IncarnationCoordinator {
     private final DataNode node;
     private final ShardMigrationCommitter committer;
 
-    /** How far the wall clock of each other group's leader was ahead of this machine's at the last poll. */
+    /** The clock skew of each other group's leader at the last poll; positive if it was ahead of this machine. */
     private final Map<Integer, Long> clockLeadMillis = new ConcurrentHashMap<>();
 
     IncarnationCoordinator(DataNode node, ShardMigrationCommitter committer) {
@@ -142,8 +142,7 @@ final class IncarnationCoordinator {
         startBeforeServing(operations, shards, known);
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             int shard = Long.numberOfTrailingZeros(remaining);
-            operations.execute(
-                    shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node, shard)));
+            operations.execute(shard, new ShardControlOperation.SetPlacement(TakeOverEpochs.placement(node, shard)));
         }
     }
 

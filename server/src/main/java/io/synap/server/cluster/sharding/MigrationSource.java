@@ -157,7 +157,7 @@ final class MigrationSource {
                     + "; one of the groups has the data of an earlier time");
         }
         if (fencingToken == MigrationTarget.ALREADY_MIGRATED
-                && MigrationTarget.isAfterTakeOver(beginResponse.ownershipEpoch(), leaving)) {
+                && TakeOverEpochs.isAfter(beginResponse.ownershipEpoch(), leaving)) {
             // The target's migration count shows a take-over: an operator assigned the shard without its data. Keep the
             // local data as a superseded copy.
             committer.supersede(shardIndex, leaving, targetGroup);

@@ -43,12 +43,6 @@ import org.slf4j.LoggerFactory;
  */
 final class MigrationTarget {
 
-    /**
-     * The minimum jump of a shard's migration count in a take-over. A normal migration adds only 1, so a jump of this
-     * size identifies a take-over.
-     */
-    private static final long TAKE_OVER_EPOCH_JUMP = 1 << 16;
-
     /** Replaces the fencing token in a {@link BeginShardResponse} if this group has already received the shard. */
     static final long ALREADY_MIGRATED = -1;
 
@@ -130,7 +124,7 @@ final class MigrationTarget {
                 }
                 // Do not overwrite a local copy from before a take-over, which may hold the only version of its data.
                 // It is marked as superseded when this group next polls the source.
-                if (shard.placement().isOwned() && isAfterTakeOver(arriving.epoch(), shard.placement())) {
+                if (shard.placement().isOwned() && TakeOverEpochs.isAfter(arriving.epoch(), shard.placement())) {
                     throw new IOException("group " + node.groups().ownGroup() + " has a copy of shard " + shardIndex
                             + " from before its take-over");
                 }
@@ -246,23 +240,6 @@ final class MigrationTarget {
             LOG.info("this group serves shard {}", shardIndex);
         }
         return fencingToken[0];
-    }
-
-    /**
-     * Returns the placement of a shard after a take-over. Its migration count must exceed all earlier ones, including
-     * those that only a lost group knows, so it is derived from the current time, unless that is behind a known count.
-     */
-    static ShardPlacement takeOverPlacement(DataNode node, int shard) {
-        long aboveKnown = node.groups().latestPlacement(shard).epoch() + TAKE_OVER_EPOCH_JUMP;
-        return new ShardPlacement(State.SERVED, 0, Math.max(node.time().now() * TAKE_OVER_EPOCH_JUMP, aboveKnown));
-    }
-
-    /**
-     * Whether another group's migration count shows a take-over after the local placement. That group may then lack the
-     * shard's data.
-     */
-    static boolean isAfterTakeOver(long ownershipEpoch, ShardPlacement localPlacement) {
-        return ownershipEpoch - localPlacement.epoch() >= TAKE_OVER_EPOCH_JUMP;
     }
 
     /**

@@ -187,7 +187,7 @@ final class ShardGroupPoller {
     private void removeOrSupersedeStaleCopy(int shard, long migrationCount) throws IOException, InterruptedException {
         ShardPlacement placement = node.engine().shard(shard).placement();
         // This includes a leaving shard: its target may be lost too, so the migration may never finish.
-        if (placement.isOwned() && MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
+        if (placement.isOwned() && TakeOverEpochs.isAfter(migrationCount, placement)) {
             committer.supersede(shard, placement, peerGroup);
             return;
         }
@@ -195,9 +195,7 @@ final class ShardGroupPoller {
         // local copy can be deleted, even a superseded one. A LEAVING placement already includes the pending migration
         // in its count, so it is deleted here only if the shard has migrated once more.
         boolean hasCopy = placement.state() == State.SERVED || placement.state() == State.LEAVING;
-        if (!hasCopy
-                || placement.epoch() >= migrationCount
-                || MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
+        if (!hasCopy || placement.epoch() >= migrationCount || TakeOverEpochs.isAfter(migrationCount, placement)) {
             return;
         }
         committer.setPlacement(shard, placement, new ShardPlacement(State.AWAY, peerGroup, migrationCount));

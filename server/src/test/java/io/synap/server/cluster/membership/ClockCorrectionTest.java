@@ -57,7 +57,7 @@ class ClockCorrectionTest {
     @TempDir
     Path folder;
 
-    /** How far all wall clocks are ahead. */
+    /** The skew of all wall clocks; positive if they are ahead. */
     private volatile long errorMillis = AHEAD;
 
     /** The exceptions to that, by the name of the data directory. */

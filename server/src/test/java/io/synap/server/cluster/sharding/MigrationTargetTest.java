@@ -150,8 +150,8 @@ final class MigrationTargetTest {
         new ShardMigrationCommitter(node)
                 .setPlacement(SHARD, engine.shard(SHARD).placement(), leaving);
 
-        assertThatThrownBy(() -> begin(
-                        false, MigrationTarget.takeOverPlacement(node, SHARD).epoch()))
+        assertThatThrownBy(
+                        () -> begin(false, TakeOverEpochs.placement(node, SHARD).epoch()))
                 .hasMessageContaining("take-over");
         assertThat(engine.shard(SHARD).placement()).isEqualTo(leaving);
 
