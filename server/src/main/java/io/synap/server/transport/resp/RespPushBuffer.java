@@ -3,6 +3,7 @@ package io.synap.server.transport.resp;
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
+import io.synap.server.transport.resp.codec.MallocBuffer;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.limit.BufferLimitException;
 import java.util.concurrent.CompletionStage;
@@ -107,7 +108,7 @@ public abstract class RespPushBuffer {
     private void grow(int extraBytes) {
         ByteBuf oldBuffer = buffer;
         long newCapacity = Math.max((long) usedBytes + extraBytes, Math.max(lastBatchBytes, 2L * usedBytes));
-        ByteBuf newBuffer = connection.allocator().directBuffer(Math.toIntExact(newCapacity));
+        ByteBuf newBuffer = MallocBuffer.allocate(connection.allocator(), Math.toIntExact(newCapacity));
         long target = DirectBufferAddresses.of(newBuffer);
         if (oldBuffer != null) {
             RawMemory.copy(bufferAddress, target, usedBytes);

@@ -6,7 +6,9 @@ import io.synap.server.process.ServerProcess;
 import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,6 +43,20 @@ class SmallBuffersTest {
         try (ServerProcess server = ServerProcess.start(data, settings);
                 RespClient client = new RespClient(server.respPort())) {
             assertThat(client.call("ZINTERCARD", "3", "moved", "set", "sorted")).isEqualTo(MEMBERS);
+        }
+    }
+
+    /** The log's ring leaves 3 MB. In a small container, a few clients with large buffers leave each other as little. */
+    @Test
+    void requestsAndRepliesOfMegabytesNeedNoDirectMemory(@TempDir Path folder) throws IOException {
+        List<String> nearlyFull = List.of("env", "JAVA_TOOL_OPTIONS=-XX:MaxDirectMemorySize=19m");
+        List<String> items = Collections.nCopies(1_900, "x".repeat(1_000));
+        try (ServerProcess server = ServerProcess.start(nearlyFull, folder.resolve("data"));
+                RespClient client = new RespClient(server.respPort())) {
+            String[] push =
+                    Stream.concat(Stream.of("RPUSH", "list"), items.stream()).toArray(String[]::new);
+            assertThat(client.call(push)).isEqualTo((long) items.size());
+            assertThat(client.call("LRANGE", "list", "0", "-1")).isEqualTo(items);
         }
     }
 }

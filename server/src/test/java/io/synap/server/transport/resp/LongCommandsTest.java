@@ -2,8 +2,6 @@ package io.synap.server.transport.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -184,20 +182,14 @@ class LongCommandsTest {
             long before = 0;
             for (int i = 0; i < 60; i++) {
                 if (i == 10) {
-                    before = buffersUsed();
+                    before = RespTestServer.allocatedBufferBytes();
                 }
                 client.send(refused);
                 assertThat(client.reply()).startsWith("-");
             }
             // Each would leave two megabytes behind.
-            assertThat(buffersUsed() - before).isLessThan(50L << 20);
+            assertThat(RespTestServer.allocatedBufferBytes() - before).isLessThan(50L << 20);
         }
-    }
-
-    private static long buffersUsed() {
-        return ((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT)
-                .metric()
-                .usedDirectMemory();
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.synap.server.transport.resp;
 
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
@@ -31,6 +33,7 @@ import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.SharedScriptState;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.lifecycle.family.RespCommandServices;
+import io.synap.server.transport.resp.codec.MallocBuffer;
 import io.synap.server.transport.resp.command.RespAdminOperations;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
@@ -400,5 +403,11 @@ public final class RespTestServer implements AutoCloseable {
                 128L * MEBIBYTE,
                 64,
                 MEBIBYTE);
+    }
+
+    /** The memory of all socket buffers in this JVM. */
+    public static long allocatedBufferBytes() {
+        var netty = (ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT;
+        return netty.metric().usedDirectMemory() + MallocBuffer.allocatedBytes();
     }
 }

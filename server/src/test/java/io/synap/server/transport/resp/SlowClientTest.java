@@ -2,8 +2,6 @@ package io.synap.server.transport.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.IOException;
@@ -90,7 +88,7 @@ class SlowClientTest {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
                 RawRespConnection other = new RawRespConnection(server.port())) {
             assertThat(other.call("SET", "a", "v".repeat(10_000))).isEqualTo("+OK\r\n");
-            long before = bufferBytes();
+            long before = RespTestServer.allocatedBufferBytes();
             List<RawRespConnection> slow = new ArrayList<>();
             for (int i = 0; i < clients; i++) {
                 RawRespConnection each = new RawRespConnection(server.port(), 4 * 1024);
@@ -98,7 +96,7 @@ class SlowClientTest {
                 slow.add(each);
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
-            assertThat(bufferBytes() - before).isLessThan(64L * 1024 * 1024);
+            assertThat(RespTestServer.allocatedBufferBytes() - before).isLessThan(64L * 1024 * 1024);
             assertThat(other.call("STRLEN", "a")).isEqualTo(":10000\r\n");
             for (RawRespConnection each : slow) {
                 each.close();
@@ -145,7 +143,7 @@ class SlowClientTest {
     void hugeDeclaredBulkLengthsAreNotPreallocated() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
                 RawRespConnection other = new RawRespConnection(server.port())) {
-            long before = bufferBytes();
+            long before = RespTestServer.allocatedBufferBytes();
             List<RawRespConnection> claiming = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
                 RawRespConnection each = new RawRespConnection(server.port());
@@ -153,7 +151,7 @@ class SlowClientTest {
                 claiming.add(each);
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
-            assertThat(bufferBytes() - before).isLessThan(32L * 1024 * 1024);
+            assertThat(RespTestServer.allocatedBufferBytes() - before).isLessThan(32L * 1024 * 1024);
             for (RawRespConnection each : claiming) {
                 each.close();
             }
@@ -222,14 +220,14 @@ class SlowClientTest {
                 RawRespConnection slow = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
             assertThat(other.call("SET", "big", value)).isEqualTo("+OK\r\n");
-            long before = bufferBytes();
+            long before = RespTestServer.allocatedBufferBytes();
             int requests = value.length() > 1_000_000 ? REQUESTS / 10 : REQUESTS * 20;
             CompletableFuture<Void> sending = CompletableFuture.runAsync(() -> sendGets(slow, requests));
             Eventually.holds(slow::hasReply);
             for (int i = 0; i < 2_000; i++) {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
-            assertThat(bufferBytes() - before).isLessThan(48L * 1024 * 1024);
+            assertThat(RespTestServer.allocatedBufferBytes() - before).isLessThan(48L * 1024 * 1024);
             assertThat(other.call("DEL", "big")).isEqualTo(":1\r\n");
             int whole = 0;
             for (int i = 0; i < requests; i++) {
@@ -253,11 +251,5 @@ class SlowClientTest {
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
-    }
-
-    private static long bufferBytes() {
-        return ByteBufAllocator.DEFAULT instanceof ByteBufAllocatorMetricProvider provider
-                ? provider.metric().usedDirectMemory()
-                : 0;
     }
 }

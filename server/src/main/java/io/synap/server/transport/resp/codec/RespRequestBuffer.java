@@ -55,7 +55,7 @@ public final class RespRequestBuffer {
 
     /** Copies the rest of a read into the empty buffer. */
     public void copyFrom(long from, int length, @Nullable RespParser parser) {
-        ByteBuf copy = allocator.directBuffer(capacityFor(length, parser));
+        ByteBuf copy = MallocBuffer.allocate(allocator, capacityFor(length, parser));
         RawMemory.copy(from, DirectBufferAddresses.of(copy), length);
         buffer = copy.writerIndex(length);
     }
@@ -64,7 +64,7 @@ public final class RespRequestBuffer {
         int incoming = in.readableBytes();
         ByteBuf current = buffer;
         if (current == null) {
-            current = allocator.directBuffer(capacityFor(incoming, parser));
+            current = MallocBuffer.allocate(allocator, capacityFor(incoming, parser));
             buffer = current;
         } else if (current.writableBytes() < incoming) {
             current = resize(current, capacityFor(current.readableBytes() + incoming, parser));
@@ -103,7 +103,7 @@ public final class RespRequestBuffer {
     }
 
     private ByteBuf resize(ByteBuf current, int capacity) {
-        ByteBuf resized = MallocBuffer.allocate(allocator, capacity, 0);
+        ByteBuf resized = MallocBuffer.allocate(allocator, capacity);
         resized.writeBytes(current);
         current.release();
         buffer = resized;

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.transport.resp.codec.MallocBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -202,7 +203,7 @@ public final class ConnectionBufferAccounting {
         if (length >= buffer.capacity() / 4) {
             return buffer;
         }
-        ByteBuf compacted = buffer.alloc().directBuffer(length);
+        ByteBuf compacted = MallocBuffer.allocate(buffer.alloc(), length);
         compacted.writeBytes(buffer);
         buffer.release();
         return compacted;

@@ -3,6 +3,7 @@ package io.synap.server.transport.resp.limit;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
+import io.synap.server.transport.resp.codec.MallocBuffer;
 import io.synap.server.transport.resp.codec.ReplyPart;
 import io.synap.server.transport.resp.codec.ReplyPart.LargeRange;
 import java.util.ArrayDeque;
@@ -113,7 +114,7 @@ public final class PendingOutputQueue {
 
     private boolean writeChunk(LargeRange range, ChannelHandlerContext context) {
         int length = Math.min(CHUNK_BYTES, range.length() - headSentBytes);
-        ByteBuf chunk = context.alloc().directBuffer(length);
+        ByteBuf chunk = MallocBuffer.allocate(context.alloc(), length);
         range.value().copy(range.from() + headSentBytes, length, DirectBufferAddresses.of(chunk));
         chunk.writerIndex(length);
         var _ = context.write(chunk, context.voidPromise());

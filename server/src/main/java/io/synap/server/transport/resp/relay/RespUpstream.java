@@ -174,7 +174,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     private void copyAndWritePendingRange() {
         int length = (int) (rangeEnd - rangeStart);
         if (length > 0) {
-            ByteBuf copy = MallocBuffer.allocate(channel.alloc(), length, 0);
+            ByteBuf copy = MallocBuffer.allocate(channel.alloc(), length);
             RawMemory.copy(rangeStart, DirectBufferAddresses.of(copy), length);
             writeAndTrackInFlight(copy.writerIndex(length));
         }
