@@ -17,23 +17,24 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Fills many small rooms with fifteen times the memory limit, and measures disk usage and restart time. The rooms get
+ * Fills many small rooms with many times the memory limit, and measures disk usage and restart time. The rooms get
  * their history from the server's setting. Confined to the measuring thread.
+ *
+ * @param id the prefix of the metric ids
  */
-public final class SmallRoomsBenchmark implements BenchmarkScenario {
-    private static final String ID = "history.small-rooms.";
-    private static final int ROOMS = 20_000;
-    private static final int EVENTS_PER_ROOM = 200;
-    private static final long MEMORY_BYTES = 256 << 20;
+public record SmallRoomsBenchmark(String id, int roomCount, int eventsPerRoom, long memoryBytes)
+        implements BenchmarkScenario {
+    /** The smallest {@code memory.max} that a server accepts. */
+    private static final long MEMORY_BYTES_MIN = 16 << 20;
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeStartable();
-        InterleavedRooms rooms = new InterleavedRooms((int) env.settings().count(ROOMS), EVENTS_PER_ROOM);
+        InterleavedRooms rooms = new InterleavedRooms((int) env.settings().count(roomCount), eventsPerRoom);
         Path folder = env.newFolder(env.synap());
         ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder)
                 .withSettings(
-                        "memory.max=" + env.settings().count(MEMORY_BYTES),
+                        "memory.max=" + Math.max(MEMORY_BYTES_MIN, env.settings().count(memoryBytes)),
                         "persistence.history.room_memory_bytes=1mb");
         try (BenchServer server = env.launch(env.synap(), options)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
@@ -42,7 +43,7 @@ public final class SmallRoomsBenchmark implements BenchmarkScenario {
         recordValue(env, "disk", "data folder / payloads", "×", (double) allocatedBytes(folder) / rooms.payloadBytes());
         try (BenchServer server = env.launch(env.synap(), options)) {
             var length = new StartupTimeProbe.Probe(
-                    List.of("XLEN", InterleavedRooms.name(0)), Integer.toString(EVENTS_PER_ROOM));
+                    List.of("XLEN", InterleavedRooms.name(0)), Integer.toString(eventsPerRoom));
             long firstReplyNanos = StartupTimeProbe.await(server, length, BenchmarkEnvironment.READY_TIMEOUT);
             recordValue(env, "restart", "restart to first XLEN", "ms", (firstReplyNanos - server.startedNanos()) / 1e6);
             try (BenchRespClient connection = server.connect()) {
@@ -56,7 +57,7 @@ public final class SmallRoomsBenchmark implements BenchmarkScenario {
                 rooms.events(), rooms.rooms());
     }
 
-    private static void fill(BenchmarkEnvironment env, BenchServer server, InterleavedRooms rooms) throws IOException {
+    private void fill(BenchmarkEnvironment env, BenchServer server, InterleavedRooms rooms) throws IOException {
         try (BenchRespClient connection = server.connect()) {
             CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
             rooms.append(connection);
@@ -73,14 +74,14 @@ public final class SmallRoomsBenchmark implements BenchmarkScenario {
         server.stopCleanly();
     }
 
-    private static void recordValue(BenchmarkEnvironment env, String id, String title, String unit, double value) {
-        env.synapMetric(ID + id, title, unit).add(value);
+    private void recordValue(BenchmarkEnvironment env, String name, String title, String unit, double value) {
+        env.synapMetric(id + "." + name, title, unit).add(value);
         env.printProgress("%s: %,.2f %s", title, value, unit);
     }
 
-    private static void recordCost(BenchmarkEnvironment env, String phase, OperationCost cost) {
-        env.synapMetric(ID + phase + ".throughput", phase, "event/s").add(cost.perSecond());
-        env.synapMetric(ID + phase + ".cpu", phase, "µs CPU/event").add(cost.serverMicros());
+    private void recordCost(BenchmarkEnvironment env, String phase, OperationCost cost) {
+        env.synapMetric(id + "." + phase + ".throughput", phase, "event/s").add(cost.perSecond());
+        env.synapMetric(id + "." + phase + ".cpu", phase, "µs CPU/event").add(cost.serverMicros());
         env.printProgress("%s: %,.0f event/s, %.2f µs CPU", phase, cost.perSecond(), cost.serverMicros());
     }
 

@@ -58,6 +58,20 @@ public enum BenchmarkSuite {
         - **stalls**: one client sends a command on a million keys, members or messages. A second client of the same event loop sends a
           GET each millisecond, and the row shows its longest wait. Each figure is one sample. Valkey does not rewrite its log.
         """),
+    MEMORY("Benchmarks: memory and eviction", """
+        - *Growth* is `VmRSS` three seconds after the load, minus that of the same server at its start. For Synap it includes
+          the JIT compiler and the heap. Each figure is one sample. The peers have their defaults, so they do not defragment.
+        - The rows **-no-thp** disable transparent huge pages for the servers, with `prctl`. The others use the machine's mode.
+        - **values**: fresh servers without persistence get the same strings, spread evenly over the databases (DB). Sizes are
+          log-normal with σ = 1.5, up to 1 MiB. The title has their sum. *Filled* has a median of 700 bytes. *Larger* then
+          replaces three quarters of the keys, in random order, by as many bytes with a median of 2,800. *Smaller* does that
+          again with a median of 350.
+        - **queues**: messages have 100 bytes, and the servers fsync each second. *Messages* are in one queue. *Queues* have
+          one message each. The peers use lists.
+        - **hit-ratio**: a client reads 1,000,000 keys with a Zipf exponent of 0.9, and sets each missing one to 1,000 bytes.
+          `maxmemory` is 48 MiB. All servers get the same requests at the same time, at most 40,000 a second: 300,000 as a
+          warm-up, and then 500,000. With the *dominant hash tag*, four of five keys are in one shard of Synap.
+        """),
     COLLECTIONS("Benchmarks: collections", """
         - Servers, rounds, ratios and the generator are as for the throughput of [the key-value suite](benchmarks.md). A round has
           500,000 commands.
@@ -125,6 +139,7 @@ public enum BenchmarkSuite {
         - **capacity**: one room, with `memory.max` 512 MB. Peak memory is `VmHWM`. A restart follows a clean stop.
         - **small-rooms**: `XADD` to 20,000 rooms in turn, which gives the smallest files, with `memory.max` 256 MB and
           `persistence.history.room_memory_bytes` 1 MB. The data folder includes snapshots and log, in whole disk blocks.
+          **small-memory** is the same with 2,000 rooms of 1,000 events in 16 MB, which needs merges of the files.
         - **append**: a round is a tenth of the events. The room *without history* trims to 16 MB. Kafka gets each pipeline
           as one record batch.
         - **read**: one consumer, with `XRANGE COUNT 500` or as an ordered push consumer of NATS. *Cold* follows the

@@ -25,6 +25,10 @@ import io.synap.bench.history.HistoryRooms;
 import io.synap.bench.history.SmallRoomsBenchmark;
 import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.loops.EventLoopScalingBenchmark;
+import io.synap.bench.memory.HitRatioBenchmark;
+import io.synap.bench.memory.MixedValuesBenchmark;
+import io.synap.bench.memory.QueueMemoryBenchmark;
+import io.synap.bench.memory.WithoutHugePages;
 import io.synap.bench.pubsub.NatsPubSubProtocol;
 import io.synap.bench.pubsub.PubSubBenchProtocol;
 import io.synap.bench.pubsub.PubSubBenchTopology;
@@ -168,6 +172,12 @@ public final class BenchSuiteRegistry {
                     KEY_SUITE_SIZES,
                     QUICK_KEY_SUITE_SIZES,
                     BenchSuiteRegistry::size),
+            new Entry(
+                    BenchmarkSuite.MEMORY,
+                    "Memory for values of many sizes and for queues, and hit ratios, compared with Redis and Valkey.",
+                    new Sizes(5_000_000, 0),
+                    new Sizes(500_000, 0),
+                    BenchSuiteRegistry::memory),
             new Entry(
                     BenchmarkSuite.COLLECTIONS,
                     "Hashes, lists, sets, sorted sets and scripts, compared with Redis and Valkey.",
@@ -342,6 +352,15 @@ public final class BenchSuiteRegistry {
                 .add("stalls", new StallBenchmark());
     }
 
+    private static void memory(SuitePlan plan) {
+        plan.compareWithRedis()
+                .add("values", new MixedValuesBenchmark("memory.values"))
+                .add("values-no-thp", new WithoutHugePages(new MixedValuesBenchmark("memory.values-no-thp")))
+                .add("queues", new QueueMemoryBenchmark("memory.queues"))
+                .add("queues-no-thp", new WithoutHugePages(new QueueMemoryBenchmark("memory.queues-no-thp")))
+                .add("hit-ratio", new HitRatioBenchmark());
+    }
+
     private static void collections(SuitePlan plan) {
         plan.compareWithRedis().add("collections", new CollectionsBenchmark());
     }
@@ -398,7 +417,8 @@ public final class BenchSuiteRegistry {
         List<BenchmarkTarget<BrokerBenchClient>> readers = plan.targets(sealed);
         plan.peer("nats").ifPresent(targetAdder(readers, "NATS JetStream", EventSequenceClients.JETSTREAM));
         plan.add("capacity", new HistoryCapacityBenchmark())
-                .add("small-rooms", new SmallRoomsBenchmark())
+                .add("small-rooms", new SmallRoomsBenchmark("history.small-rooms", 20_000, 200, 256 << 20))
+                .add("small-memory", new SmallRoomsBenchmark("history.small-memory", 2_000, 1_000, 16 << 20))
                 .add("append", new HistoryAppendBenchmark(appenders))
                 .add("read", new HistoryReadBenchmark(readers))
                 .add("get", new HistoryIsolationBenchmark())

@@ -1,0 +1,34 @@
+package io.synap.bench.memory;
+
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.server.BenchServer;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The growth of the servers' resident memory since they were empty. Confined to the measuring thread. */
+final class ResidentGrowth {
+    /** The servers get this long to finish background work, and to return freed memory. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(3);
+
+    private final Map<BenchServer, Long> emptyKib = new LinkedHashMap<>();
+
+    ResidentGrowth(BenchmarkEnvironment env, List<BenchServer> servers) throws IOException {
+        for (BenchServer server : servers) {
+            emptyKib.put(server, server.residentKib());
+        }
+        WithoutHugePages.noteMode(env, servers.getFirst().pid());
+    }
+
+    /** Returns the growth in bytes, by server name. */
+    Map<String, Double> measure() throws IOException, InterruptedException {
+        Thread.sleep(SETTLE_TIME);
+        Map<String, Double> growth = new LinkedHashMap<>();
+        for (Map.Entry<BenchServer, Long> empty : emptyKib.entrySet()) {
+            growth.put(empty.getKey().name(), (empty.getKey().residentKib() - empty.getValue()) * 1024.0);
+        }
+        return growth;
+    }
+}
