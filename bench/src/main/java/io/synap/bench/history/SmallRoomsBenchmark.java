@@ -34,7 +34,8 @@ public record SmallRoomsBenchmark(String id, int roomCount, int eventsPerRoom, l
         Path folder = env.newFolder(env.synap());
         ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder)
                 .withSettings(
-                        "memory.max=" + Math.max(MEMORY_BYTES_MIN, env.settings().count(memoryBytes)),
+                        "memory.max="
+                                + Math.max(MEMORY_BYTES_MIN, env.settings().count(memoryBytes)),
                         "persistence.history.room_memory_bytes=1mb");
         try (BenchServer server = env.launch(env.synap(), options)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);

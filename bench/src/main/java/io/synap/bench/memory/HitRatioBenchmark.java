@@ -70,7 +70,9 @@ public final class HitRatioBenchmark implements BenchmarkScenario {
             BenchServer server = servers.get(i);
             double percent = 100.0 * hits[i] / (measuredBatches * BATCH);
             env.versusRedis(id + ".hits", title, "% hits").higherIsBetter().add(server.name(), percent);
-            env.note("%s: %s has a hit ratio of %.2f %% with %,d keys", title, server.name(), percent, server.keyCount());
+            env.note(
+                    "%s: %s has a hit ratio of %.2f %% with %,d keys",
+                    title, server.name(), percent, server.keyCount());
         }
     }
 

@@ -73,7 +73,12 @@ public record QueueMemoryBenchmark(String id) implements BenchmarkScenario {
             for (long first = 0; first < queues; first += PIPELINE) {
                 long end = Math.min(first + PIPELINE, queues);
                 for (long queue = first; queue < end; queue++) {
-                    connection.request().begin(3).argument(publish).argument("queue:" + queue).argument(payload);
+                    connection
+                            .request()
+                            .begin(3)
+                            .argument(publish)
+                            .argument("queue:" + queue)
+                            .argument(payload);
                 }
                 connection.send();
                 for (long queue = first; queue < end; queue++) {
