@@ -259,7 +259,12 @@ public final class EffectivePermissions {
         String pattern = grant.pattern();
         return grant.domains().contains(domain)
                 && (domain != PermissionDomain.ADMIN || pattern.equals("*"))
-                && !(user.isEmpty() && pattern.contains(USER_PLACEHOLDER));
+                && (!pattern.contains(USER_PLACEHOLDER) || acceptsUser(grant, user));
+    }
+
+    private static boolean acceptsUser(PermissionGrant grant, String user) {
+        return !user.isEmpty()
+                && !PermissionGrant.substitutionOpensInternalNames(grant.pattern(), patternFor(grant, user));
     }
 
     /** Returns the grant's pattern with the escaped user name substituted. */

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how claims become grants. */
 final class ClaimGrantRulesTest {
@@ -48,6 +50,33 @@ final class ClaimGrantRulesTest {
                             channels.requirePattern(PermissionDomain.PUBSUB, Permission.WATCH, pattern.getBytes(UTF_8)))
                     .isInstanceOf(MissingGrantException.class);
         }
+    }
+
+    /** The third rule gets one half of the name from a claim, and the other from the user's name. */
+    @ParameterizedTest
+    @CsvSource({
+        "stream:${user}, {logs}:records:shop, ''",
+        "stream:${user}*, {log, ''",
+        "stream:${team}${user}, gs}:records:shop, {lo",
+        "stream:${team}*, ann, {",
+        "stream:{${user}}:*, logs, ''"
+    })
+    void substitutedValueOpensNoInternalRoom(String resource, String user, String team) {
+        EffectivePermissions permissions =
+                EffectivePermissions.of(grants(resource, "read", "{'team':'" + team + "'}"), user);
+        assertThat(watches(permissions, "{logs}:records:shop")).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "stream:{logs}:records:${user}, shop, {logs}:records:shop",
+        "stream:{${user}}:*, log, {log}:inbox",
+        "stream:${user}, {log, {log",
+        "stream:*:${user}, shop, inbox:shop"
+    })
+    void substitutionKeepsOtherNamesAndWhatTheRuleItselfNames(String resource, String user, String room) {
+        assertThat(watches(EffectivePermissions.of(grants(resource, "read", "{}"), user), room))
+                .isTrue();
     }
 
     @Test
