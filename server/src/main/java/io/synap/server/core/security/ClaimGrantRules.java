@@ -1,6 +1,7 @@
 package io.synap.server.core.security;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.storage.ReservedNames;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -70,16 +71,22 @@ public final class ClaimGrantRules {
                 continue;
             }
             PermissionGrant template = rule.template();
+            boolean hasClaim = PLACEHOLDER.matcher(template.resource()).find();
             for (String resource : expand(template.resource(), claims)) {
                 PermissionGrant grant =
-                        new PermissionGrant(resource, template.permissions(), template.deniesDangerous());
-                if (!PermissionGrant.substitutionOpensInternalNames(template.pattern(), grant.pattern())) {
+                        new PermissionGrant(resource, template.permissions(), template.deniesDangerous(), hasClaim);
+                if (isInternal(template) || !isInternal(grant)) {
                     grants.add(grant);
                 }
             }
             checkCount(grants.size());
         }
         return grants;
+    }
+
+    /** Whether a grant names the server's internal rooms or queues. Only a rule may do that, not a claim. */
+    private static boolean isInternal(PermissionGrant grant) {
+        return grant.pattern().replace("\\", "").startsWith(ReservedNames.PREFIX);
     }
 
     /** Returns a resource for each combination of the values of the template's claims. */

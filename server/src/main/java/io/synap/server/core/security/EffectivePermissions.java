@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <li>The upper bound, such as the permissions of an API key's owner, must allow it too; see {@link #intersectedWith}.
  * <li>Audit rooms are hidden from non-administrators, and some uses of internal rooms and queues need an explicit grant
  * instead of a wildcard; see {@link #withInternalNamesProtected}.
+ * <li>A grant with a user's name or a claim matches internal rooms and queues only if it starts with their prefix.
  * <li>A namespace (a name prefix) <em>guards</em> its names if it has an authorization webhook or a publisher rule. A
  * grant alone then suffices only for a <em>backend</em>: an account with the admin permission on the name. See
  * {@link #guardedBy}.
@@ -100,9 +101,11 @@ public final class EffectivePermissions {
     private final byte[] hiddenAuditRoomBytes;
     /** For each domain and permission, the patterns of names. */
     private final Glob[][] patterns = new Glob[DOMAIN_COUNT * PERMISSION_COUNT][];
+    /** The part of {@link #patterns} that can match internal rooms and queues. */
+    private final Glob[][] internalPatterns = new Glob[DOMAIN_COUNT * PERMISSION_COUNT][];
     /**
-     * The patterns that give access to internal rooms and queues: those that start with the reserved prefix, or all
-     * patterns of an administrator.
+     * The part of {@link #internalPatterns} that is explicit: those that start with the reserved prefix, or all of an
+     * administrator.
      */
     private final Glob[][] explicitPatterns = new Glob[DOMAIN_COUNT * PERMISSION_COUNT][];
 
@@ -174,6 +177,7 @@ public final class EffectivePermissions {
             for (Permission permission : Permission.values()) {
                 int index = index(domain, permission);
                 List<Glob> globs = new ArrayList<>();
+                List<Glob> internalGlobs = new ArrayList<>();
                 List<Glob> explicitGlobs = new ArrayList<>();
                 boolean denied = deniesDangerous && domain == PermissionDomain.ADMIN && permission == Permission.ADMIN;
                 for (PermissionGrant grant : applicable) {
@@ -181,8 +185,11 @@ public final class EffectivePermissions {
                         allowsAllNames[index] |= grant.pattern().equals("*");
                         globs.add(compiled.computeIfAbsent(
                                 grant, _ -> new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8))));
-                        if (isAdmin || grant.pattern().startsWith(ReservedNames.PREFIX)) {
-                            explicitGlobs.add(globs.getLast());
+                        if (hasReservedPrefix(grant) || !isSubstituted(grant)) {
+                            internalGlobs.add(globs.getLast());
+                            if (isAdmin || hasReservedPrefix(grant)) {
+                                explicitGlobs.add(globs.getLast());
+                            }
                         }
                     }
                 }
@@ -193,6 +200,8 @@ public final class EffectivePermissions {
                 guards[index] = guard != null && guard.appliesToPermission(domain, permission) ? guard : null;
                 allowsAllNames[index] &= guards[index] == null;
                 patterns[index] = globs.toArray(NO_PATTERNS);
+                internalPatterns[index] =
+                        internalGlobs.equals(globs) ? patterns[index] : internalGlobs.toArray(NO_PATTERNS);
                 explicitPatterns[index] = explicitGlobs.toArray(NO_PATTERNS);
                 allowsEverything &= allowsAllNames[index];
             }
@@ -259,12 +268,17 @@ public final class EffectivePermissions {
         String pattern = grant.pattern();
         return grant.domains().contains(domain)
                 && (domain != PermissionDomain.ADMIN || pattern.equals("*"))
-                && (!pattern.contains(USER_PLACEHOLDER) || acceptsUser(grant, user));
+                && !(user.isEmpty() && pattern.contains(USER_PLACEHOLDER));
     }
 
-    private static boolean acceptsUser(PermissionGrant grant, String user) {
-        return !user.isEmpty()
-                && !PermissionGrant.substitutionOpensInternalNames(grant.pattern(), patternFor(grant, user));
+    /** {@link ClaimGrantRules} ensures that no claim supplies the prefix. */
+    private static boolean hasReservedPrefix(PermissionGrant grant) {
+        return grant.pattern().startsWith(ReservedNames.PREFIX);
+    }
+
+    /** Whether a part of the pattern is chosen by a user or an identity provider, and not by the grant's author. */
+    private static boolean isSubstituted(PermissionGrant grant) {
+        return grant.hasClaimValue() || grant.pattern().contains(USER_PLACEHOLDER);
     }
 
     /** Returns the grant's pattern with the escaped user name substituted. */
@@ -324,7 +338,8 @@ public final class EffectivePermissions {
         if (applicableGuard != null && applicableGuard.excludes(domain, permission, name, length)) {
             return false;
         }
-        for (Glob pattern : patterns[index]) {
+        boolean isInternal = hasInternalNames(domain) && startsWith(name, length, INTERNAL_PREFIX);
+        for (Glob pattern : isInternal ? internalPatterns[index] : patterns[index]) {
             if (pattern.matches(name, length)) {
                 return upperBound == null || upperBound.allows(domain, permission, name, length);
             }
@@ -334,7 +349,11 @@ public final class EffectivePermissions {
 
     /** Whether the domain has names that a wildcard of this client does not match. */
     private boolean protectsInternalNames(PermissionDomain domain) {
-        return (domain == PermissionDomain.STREAM || domain == PermissionDomain.QUEUE) && !hiddenAuditRoom.isEmpty();
+        return hasInternalNames(domain) && !hiddenAuditRoom.isEmpty();
+    }
+
+    private static boolean hasInternalNames(PermissionDomain domain) {
+        return domain == PermissionDomain.STREAM || domain == PermissionDomain.QUEUE;
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.synap.server.core.security;
 
-import io.synap.extension.storage.ReservedNames;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -24,8 +23,10 @@ import java.util.stream.Stream;
  * @param resource a domain, a colon and a pattern of names as in Redis' KEYS, such as {@code queue:mail-*}; {@code ${user}}
  *     in the pattern stands for the name of the user; a domain alone, or {@code *}, stands for all names
  * @param deniesDangerous whether its holder may execute no dangerous command, whatever other grants allow
+ * @param hasClaimValue whether the pattern contains the value of a token's claim; such a grant is never stored
  */
-public record PermissionGrant(String resource, Set<Permission> permissions, boolean deniesDangerous) {
+public record PermissionGrant(
+        String resource, Set<Permission> permissions, boolean deniesDangerous, boolean hasClaimValue) {
     /** The action for {@link #deniesDangerous}. */
     public static final String DENY_DANGEROUS = "-@dangerous";
 
@@ -48,6 +49,10 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
         permissions = permissions.stream()
                 .filter(permission -> !impliesRead || !permission.isPartOfRead())
                 .collect(Collectors.toUnmodifiableSet());
+    }
+
+    public PermissionGrant(String resource, Set<Permission> permissions, boolean deniesDangerous) {
+        this(resource, permissions, deniesDangerous, /* hasClaimValue= */ false);
     }
 
     public PermissionGrant(String resource, Set<Permission> permissions) {
@@ -158,33 +163,6 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
             escaped.append(GLOB_CHARACTERS.indexOf(character) < 0 ? "" : "\\").append(character);
         }
         return escaped.toString();
-    }
-
-    /**
-     * Whether the values that were substituted into a pattern lead it to the server's internal rooms or queues. Only
-     * the author of a grant may name those, not a user name or a claim.
-     */
-    static boolean substitutionOpensInternalNames(String template, String substituted) {
-        int placeholder = template.indexOf("${");
-        if (placeholder < 0) {
-            return false;
-        }
-        String authored = template.substring(0, placeholder);
-        return !canMatchInternalName(authored) && canMatchInternalName(substituted);
-    }
-
-    /** Whether the text before a pattern's first wildcard leaves it possible that a name has the reserved prefix. */
-    private static boolean canMatchInternalName(String pattern) {
-        StringBuilder literal = new StringBuilder();
-        for (int i = 0; i < pattern.length(); i++) {
-            if ("*?[".indexOf(pattern.charAt(i)) >= 0) {
-                String start = literal.toString();
-                return start.startsWith(ReservedNames.PREFIX) || ReservedNames.PREFIX.startsWith(start);
-            }
-            i += pattern.charAt(i) == '\\' && i + 1 < pattern.length() ? 1 : 0;
-            literal.append(pattern.charAt(i));
-        }
-        return literal.toString().startsWith(ReservedNames.PREFIX);
     }
 
     /** Whether the grant's actions include a permission in one of its domains. */

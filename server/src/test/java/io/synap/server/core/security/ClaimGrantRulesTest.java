@@ -59,7 +59,9 @@ final class ClaimGrantRulesTest {
         "stream:${user}*, {log, ''",
         "stream:${team}${user}, gs}:records:shop, {lo",
         "stream:${team}*, ann, {",
-        "stream:{${user}}:*, logs, ''"
+        "stream:{${user}}:*, logs, ''",
+        "stream:*:${user}, shop, ''",
+        "stream:*:${team}, ann, shop"
     })
     void substitutedValueOpensNoInternalRoom(String resource, String user, String team) {
         EffectivePermissions permissions =
@@ -76,6 +78,13 @@ final class ClaimGrantRulesTest {
     })
     void substitutionKeepsOtherNamesAndWhatTheRuleItselfNames(String resource, String user, String room) {
         assertThat(watches(EffectivePermissions.of(grants(resource, "read", "{}"), user), room))
+                .isTrue();
+    }
+
+    @Test
+    void keysHaveNoInternalNames() {
+        EffectivePermissions permissions = EffectivePermissions.of(grants("kv:{${user}}:*", "read", "{}"), "logs");
+        assertThat(permissions.allows(PermissionDomain.KV, Permission.READ, "{logs}:cart".getBytes(UTF_8)))
                 .isTrue();
     }
 
