@@ -66,6 +66,12 @@ public final class HitRatioBenchmark implements BenchmarkScenario {
         }
         String id = "memory.hit-ratio." + policy + (keys.hasHashTag ? "-tagged" : "");
         String title = policy.toUpperCase(Locale.ROOT) + (keys.hasHashTag ? ", dominant hash tag" : "");
+        if (hits.length > 1) {
+            long missedHits = Arrays.stream(hits).skip(1).max().orElseThrow() - hits[0];
+            env.synapMetric(id + ".gap", title + ", below the best peer", "points")
+                    .unguarded()
+                    .add(100.0 * missedHits / (measuredBatches * BATCH));
+        }
         for (int i = 0; i < hits.length; i++) {
             BenchServer server = servers.get(i);
             double percent = 100.0 * hits[i] / (measuredBatches * BATCH);

@@ -2,6 +2,7 @@ package io.synap.bench.memory;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.Jcmd;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -15,7 +16,11 @@ final class ResidentGrowth {
 
     private final Map<BenchServer, Long> emptyKib = new LinkedHashMap<>();
 
-    ResidentGrowth(BenchmarkEnvironment env, List<BenchServer> servers) throws IOException {
+    /** @param servers Synap, and then its peers */
+    ResidentGrowth(BenchmarkEnvironment env, List<BenchServer> servers) throws IOException, InterruptedException {
+        Thread.sleep(SETTLE_TIME);
+        // What the start has freed would otherwise be returned during the load, and hide as much growth.
+        var _ = Jcmd.run(env.children(), servers.getFirst().pid(), "System.trim_native_heap");
         for (BenchServer server : servers) {
             emptyKib.put(server, server.residentKib());
         }

@@ -59,8 +59,8 @@ public enum BenchmarkSuite {
           GET each millisecond, and the row shows its longest wait. Each figure is one sample. Valkey does not rewrite its log.
         """),
     MEMORY("Benchmarks: memory and eviction", """
-        - *Growth* is `VmRSS` three seconds after the load, minus that of the same server at its start. For Synap it includes
-          the JIT compiler and the heap. Each figure is one sample. The peers have their defaults, so they do not defragment.
+        - *Growth* is `VmRSS` three seconds after the load, minus that of the same server three seconds after its start.
+          For Synap it includes the JIT compiler and the heap, and what the start has freed is returned to the kernel first. Each figure is one sample. The peers have their defaults, so they do not defragment.
         - The rows **-no-thp** disable transparent huge pages for the servers, with `prctl`. The others use the machine's mode.
         - **values**: fresh servers without persistence get the same strings, spread evenly over the databases (DB). Sizes are
           log-normal with σ = 1.5, up to 1 MiB. The title has their sum. *Filled* has a median of 700 bytes. *Larger* then

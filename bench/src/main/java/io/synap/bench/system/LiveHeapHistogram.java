@@ -1,8 +1,6 @@
 package io.synap.bench.system;
 
 import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -12,7 +10,6 @@ import java.util.regex.Pattern;
 
 /** The objects on the heap of a JVM after a full garbage collection, from {@code jcmd GC.class_histogram}. Immutable. */
 public record LiveHeapHistogram(Map<String, Long> bytesByClass) {
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Pattern LINE = Pattern.compile("\\s*\\d+:\\s+\\d+\\s+(\\d+)\\s+(\\S+).*");
 
     /** The collector leaves some dead space in place, as objects of these classes. */
@@ -21,13 +18,7 @@ public record LiveHeapHistogram(Map<String, Long> bytesByClass) {
     /** Takes a histogram, which pauses the target JVM for a full GC and a heap walk. */
     public static LiveHeapHistogram of(ChildProcessRegistry children, long pid)
             throws IOException, InterruptedException {
-        ProcessBuilder jcmd = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                "-J-XX:TieredStopAtLevel=1",
-                "-J-XX:+UseSerialGC",
-                Long.toString(pid),
-                "GC.class_histogram");
-        return parse(ExecutableFinder.output(children, jcmd, TIMEOUT));
+        return parse(Jcmd.run(children, pid, "GC.class_histogram"));
     }
 
     static LiveHeapHistogram parse(List<String> lines) {
