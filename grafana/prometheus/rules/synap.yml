@@ -105,7 +105,8 @@ groups:
           runbook_url: docs/operations/alerts.md#synapdeadletters
       - alert: SynapMemoryHigh
         expr: |
-          synap_kv_memory_bytes{type="used"} / ignoring(type) synap_kv_memory_bytes{type="max"} > 0.8
+          synap_kv_memory_bytes{type="used"}
+          / ignoring(type) (synap_kv_memory_bytes{type="max_effective"} or ignoring(type) synap_kv_memory_bytes{type="max"}) > 0.8
           unless on (instance) increase(synap_kv_evicted_keys_total[1h]) > 0
         for: 5m
         labels:
@@ -115,7 +116,8 @@ groups:
           runbook_url: docs/operations/alerts.md#synapmemoryhigh
       - alert: SynapMemoryFull
         expr: |
-          synap_kv_memory_bytes{type="used"} / ignoring(type) synap_kv_memory_bytes{type="max"} > 0.9
+          synap_kv_memory_bytes{type="used"}
+          / ignoring(type) (synap_kv_memory_bytes{type="max_effective"} or ignoring(type) synap_kv_memory_bytes{type="max"}) > 0.9
           unless on (instance) increase(synap_kv_evicted_keys_total[1h]) > 0
         for: 5m
         labels:

@@ -298,6 +298,25 @@ tests:
             exp_annotations:
               summary: 'ill uses 95% of its memory for data'
               runbook_url: docs/operations/alerts.md#synapmemoryfull
+  - name: SynapMemoryFull below a lowered limit
+    interval: 1m
+    input_series:
+      - series: 'synap_kv_memory_bytes{type="used",instance="ill"}'
+        values: '70x60'
+      - series: 'synap_kv_memory_bytes{type="max_effective",instance="ill"}'
+        values: '70x60'
+      - series: 'synap_kv_memory_bytes{type="max",instance="ill"}'
+        values: '100x60'
+    alert_rule_test:
+      - alertname: SynapMemoryFull
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: critical
+            exp_annotations:
+              summary: 'ill uses 100% of its memory for data'
+              runbook_url: docs/operations/alerts.md#synapmemoryfull
   - name: SynapMemoryLimitLowered
     interval: 1m
     input_series:
