@@ -228,8 +228,8 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
 
     /**
      * Does a small part of the housekeeping, which takes well under a millisecond: frees memory that readers held,
-     * empties sparse pages, and returns free memory to the operating system. Any single thread calls it regularly.
-     * Returns true if there is more to do.
+     * empties sparse pages, and returns free memory to the operating system. One thread calls it regularly, and a
+     * write that lacks pages does too. Returns true if there is more to do.
      */
     public boolean reclaimMemory() {
         boolean more = false;

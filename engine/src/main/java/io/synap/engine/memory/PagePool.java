@@ -44,10 +44,16 @@ public final class PagePool implements AutoCloseable {
     private long freePages;
     private long discardedPages;
     private volatile long reservedBytes;
+    private volatile long allocatedBytes;
 
     /** The physical bytes reserved from the operating system. */
     public long reservedBytes() {
         return reservedBytes;
+    }
+
+    /** The size of the pages that are in use, which is a part of {@link #reservedBytes}. */
+    public long allocatedBytes() {
+        return allocatedBytes;
     }
 
     public MappedChunkSet mapped() {
@@ -70,7 +76,7 @@ public final class PagePool implements AutoCloseable {
                 if (chunk.isFull()) {
                     openChunks.remove(i);
                 }
-                updateReservedBytes();
+                updateSizes();
                 return page;
             }
         }
@@ -89,7 +95,7 @@ public final class PagePool implements AutoCloseable {
         if (chunk.isFree() && surplusPages() > 0) {
             unmap(chunk);
         }
-        updateReservedBytes();
+        updateSizes();
     }
 
     /**
@@ -107,7 +113,7 @@ public final class PagePool implements AutoCloseable {
             int discarded = chunk.discardFree(PAGES_PER_TRIM);
             if (discarded > 0) {
                 discardedPages += discarded;
-                updateReservedBytes();
+                updateSizes();
                 return surplusPages() > PagePoolChunk.PAGES;
             }
         }
@@ -136,7 +142,7 @@ public final class PagePool implements AutoCloseable {
             // The pool may have grown, shrunk or been closed meanwhile.
             if (needsSpareChunk(reservedBytesMax)) {
                 spareChunks.add(chunk);
-                updateReservedBytes();
+                updateSizes();
                 return true;
             }
         }
@@ -155,7 +161,7 @@ public final class PagePool implements AutoCloseable {
         while (!spareChunks.isEmpty()) {
             MmapSyscalls.unmap(spareChunks.removeLast().base, PagePoolChunk.BYTES);
         }
-        updateReservedBytes();
+        updateSizes();
     }
 
     /** Unmaps all memory; no address may be used afterwards. */
@@ -166,7 +172,7 @@ public final class PagePool implements AutoCloseable {
         openChunks.clear();
         freePages = 0;
         discardedPages = 0;
-        updateReservedBytes();
+        updateSizes();
     }
 
     private boolean usesHugePages() {
@@ -204,8 +210,9 @@ public final class PagePool implements AutoCloseable {
         return freePages - discardedPages - FREE_PAGES_KEPT - used / 16;
     }
 
-    private void updateReservedBytes() {
+    private void updateSizes() {
         reservedBytes =
                 (((long) chunks.size() + spareChunks.size()) * PagePoolChunk.PAGES - discardedPages) * PAGE_BYTES;
+        allocatedBytes = ((long) chunks.size() * PagePoolChunk.PAGES - freePages) * PAGE_BYTES;
     }
 }

@@ -51,7 +51,7 @@ final class RunServerCommand implements Callable<Integer> {
         RetainedHeapLimit.watch(server.isClusterMember(), RequestHeapBudget.GLOBAL::reservedBytes);
         new ProcessMemoryGuard(ProcessMetrics::anonymousBytes, ProcessMetrics::memoryLimitBytes).start(() -> {
             SynapServer current = running;
-            return current == null ? null : current.memoryBudget();
+            return current == null ? null : current.dataNode();
         });
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);

@@ -22,7 +22,7 @@ import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.metrics.MetricSourceRegistry;
-import io.synap.server.core.node.DataMemoryBudget;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.MemoryPrefaulter;
 import io.synap.server.core.performance.PerformanceMonitor;
@@ -549,8 +549,8 @@ public final class SynapServer {
         return respPort;
     }
 
-    public DataMemoryBudget memoryBudget() {
-        return storage.node().budget();
+    public DataNode dataNode() {
+        return storage.node();
     }
 
     AccountAuthenticator accounts() {

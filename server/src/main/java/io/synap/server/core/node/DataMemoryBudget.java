@@ -14,7 +14,8 @@ import java.util.function.LongSupplier;
  * extensions (log analysis, jobs, monitoring) use their <em>reserve</em> above the limit; or the limit was lowered at
  * runtime. The <em>excess</em> is the number of bytes above the limit.
  *
- * <p>{@link ProcessMemoryGuard} sets a <em>ceiling</em>, which replaces the limit while it is lower.
+ * <p>{@link ProcessMemoryGuard} sets a <em>ceiling</em>, which replaces the limit while it is lower. It also limits
+ * the physical pages of the data, and the buffers of connections.
  */
 public final class DataMemoryBudget {
     /** The length to which a consumer's error text is truncated when memory is exhausted. */
@@ -32,6 +33,8 @@ public final class DataMemoryBudget {
 
     private volatile long maxBytes;
     private volatile long ceilingBytes = Long.MAX_VALUE;
+    private volatile long pageBytesMax = Long.MAX_VALUE;
+    private volatile long bufferBytesMax = Long.MAX_VALUE;
     private volatile EvictionPolicy policy;
     private volatile int messagingPercentMax = 100;
     private volatile boolean evictionSuspended;
@@ -68,6 +71,27 @@ public final class DataMemoryBudget {
         // No transaction has caused the excess that a lower ceiling adds.
         long added = Math.max(0, usedBytes - effectiveMaxBytes() - excessBefore);
         baselineExcessBytes.updateAndGet(baseline -> baseline == Long.MAX_VALUE ? baseline : baseline + added);
+    }
+
+    void setPageBytesMax(long bytes) {
+        pageBytesMax = bytes;
+    }
+
+    void setBufferBytesMax(long bytes) {
+        bufferBytesMax = bytes;
+    }
+
+    /** The size of the connections' buffers for which the process has memory left. */
+    public long bufferBytesMax() {
+        return bufferBytesMax;
+    }
+
+    /** The size of the pages that the data may still take; negative above their limit. */
+    long freePageBytes(StorageEngine engine) {
+        long max = pageBytesMax;
+        return maxBytes == 0 || max == Long.MAX_VALUE
+                ? Long.MAX_VALUE
+                : max - engine.pagePool().allocatedBytes();
     }
 
     /** Whether the data is larger than the configured maximum, whatever the ceiling is. */
@@ -128,7 +152,12 @@ public final class DataMemoryBudget {
 
     /** As {@link #freeBytes}, for the limit of queues, rooms, topics and sessions. */
     long messagingFreeBytes(StorageEngine engine) {
-        return hasMessagingLimit() ? messagingMaxBytes() - engine.nonKeyBytes() : Long.MAX_VALUE;
+        return hasMessagingLimit() ? effectiveMessagingMaxBytes() - engine.nonKeyBytes() : Long.MAX_VALUE;
+    }
+
+    /** The share of the effective maximum, so that a backlog cannot displace all keys below a lowered ceiling. */
+    long effectiveMessagingMaxBytes() {
+        return effectiveMaxBytes() / 100 * messagingPercentMax;
     }
 
     /** The maximum size of queues, rooms, topics and sessions; 0 if there is no maximum. */

@@ -16,11 +16,18 @@ import org.slf4j.LoggerFactory;
  * data may grow by what the process has left below a threshold. Above the threshold, each byte of excess is taken from
  * the data only once: freed memory returns to the kernel late or never, so charging it at every check would evict all
  * keys.
+ *
+ * <p>That is too slow when value sizes shift: evicting small values frees no page for large ones, and the process grows
+ * by the whole write rate between two checks. So the guard also limits the data's pages to what fits below the threshold.
+ * {@link WriteAdmissionControl} checks that limit in each batch.
  */
 public final class ProcessMemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessMemoryGuard.class);
 
-    /** The share of the limit that is left to the kernel's buffers, to mapped code, and to growth between two checks. */
+    /**
+     * The share of the limit that is left to the kernel's buffers, to mapped code, and to growth between two checks.
+     * The launcher limits a JIT compilation to half of it, and the buffers of connections get a quarter.
+     */
     private static final int MARGIN_DIVISOR = 16;
 
     private static final long MARGIN_BYTES_MAX = 1L << 30;
@@ -50,26 +57,37 @@ public final class ProcessMemoryGuard {
     }
 
     /** Checks until the process ends. The supplier returns null while no node runs. */
-    public void start(Supplier<@Nullable DataMemoryBudget> currentBudget) {
+    public void start(Supplier<@Nullable DataNode> currentNode) {
         var _ = Thread.ofPlatform().name("synap-memory-guard").daemon().start(() -> {
             while (!Thread.currentThread().isInterrupted()) {
-                DataMemoryBudget budget = currentBudget.get();
-                long pauseMillis = budget == null ? INTERVAL_MILLIS_MIN : check(budget);
+                DataNode node = currentNode.get();
+                long pauseMillis = node == null
+                        ? INTERVAL_MILLIS_MIN
+                        : check(node.budget(), node.engine().reservedBytes());
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMillis));
             }
         });
     }
 
-    /** Updates the budget, and returns the milliseconds until the next check. */
-    long check(DataMemoryBudget budget) {
+    /**
+     * Updates the budget, and returns the milliseconds until the next check.
+     *
+     * @param reservedBytes the part of the process that the page pool holds
+     */
+    long check(DataMemoryBudget budget, long reservedBytes) {
         long limit = processLimitBytes.getAsLong();
         if (limit == 0) {
             budget.setCeilingBytes(Long.MAX_VALUE);
+            budget.setPageBytesMax(Long.MAX_VALUE);
+            budget.setBufferBytesMax(Long.MAX_VALUE);
             return INTERVAL_MILLIS_MAX;
         }
         // The data is read first, so that a concurrent write lowers the result.
         long used = budget.usedBytes();
-        long headroom = limit - Math.min(limit / MARGIN_DIVISOR, MARGIN_BYTES_MAX) - processBytes.getAsLong();
+        long margin = Math.min(limit / MARGIN_DIVISOR, MARGIN_BYTES_MAX);
+        long headroom = limit - margin - processBytes.getAsLong();
+        budget.setPageBytesMax(reservedBytes + headroom);
+        budget.setBufferBytesMax(Math.max(0, headroom) + margin / 4);
         if (headroom >= 0 || peakExcessBytes == 0) {
             dataBytesMax = used + headroom;
         } else {

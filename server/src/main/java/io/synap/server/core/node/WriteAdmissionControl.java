@@ -1,6 +1,7 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.CollectionVerb;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *       need no memory.
  *   <li>Otherwise its shard calculates the growth: none if the operation would be rejected, little if it replaces data.
  *   <li>To free memory, events are sealed to disk, and then keys are evicted if the policy allows that.
+ *   <li>Near the process's limit, it also needs free pages. Defragmentation and eviction provide them.
  *   <li>If the operation still does not fit, it is refused with OUT_OF_MEMORY. A full disk gives DISK_FULL.
  * </ol>
  *
@@ -51,6 +53,11 @@ final class WriteAdmissionControl {
      * increases the batch's growth.
      */
     private static final int EVICTION_ROUNDS_MAX = 4;
+
+    /** The steps in which one write may defragment and evict for pages. Each takes less than a millisecond. */
+    private static final int PAGE_RECLAIM_STEPS_MAX = 64;
+
+    private static final long EVICTED_BYTES_PER_STEP = 256 << 10;
 
     /** The overcommit limit of all transactions together, if nothing can be evicted for them. */
     private static final long OVERCOMMIT_BYTES_MAX = 64L << 20;
@@ -129,7 +136,7 @@ final class WriteAdmissionControl {
         maxBytesAtRefresh = budget.maxBytes();
         refreshedNanos = System.nanoTime();
         if (logCapacity() == LogCapacity.ENOUGH) {
-            freeBytes = budget.freeBytes();
+            freeBytes = Math.min(budget.freeBytes(), budget.freePageBytes(node.engine()));
             messagingFreeBytes = budget.messagingFreeBytes(node.engine());
         } else {
             freeBytes = DISK_FULL_MARKER;
@@ -357,6 +364,14 @@ final class WriteAdmissionControl {
             long sparedKey,
             int sparedLength,
             ShardAccessor access) {
+        if (neededBytes > 0
+                && hasDiskSpace()
+                && !access.isInTransaction()
+                && !reclaimPages(neededBytes - overdraft, sparedKey, sparedLength, access)) {
+            throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
+                    ErrorCode.OUT_OF_MEMORY,
+                    "the process has reached the memory limit of its container or machine; lower memory.max"));
+        }
         refreshOrThrowIfDiskFull();
         if (node.history().canFreeMemoryBySealing()) {
             sealUntilFits(neededBytes, overdraft, isKeyWrite, access);
@@ -391,6 +406,27 @@ final class WriteAdmissionControl {
             budget.recordOverdraft(neededBytes);
         }
         freeBytes = Math.max(freeBytes, neededBytes);
+    }
+
+    /**
+     * Defragments until this many bytes of pages are free, and returns whether they are. It evicts and seals only when
+     * defragmentation frees nothing. The writing thread does this work, so writes cannot outrun it.
+     */
+    private boolean reclaimPages(long neededBytes, long sparedKey, int sparedLength, ShardAccessor access) {
+        StorageEngine engine = node.engine();
+        boolean canContinue = true;
+        for (int step = 0; step < PAGE_RECLAIM_STEPS_MAX && canContinue; step++) {
+            long freePageBytes = budget.freePageBytes(engine);
+            if (freePageBytes >= neededBytes) {
+                return true;
+            }
+            boolean hasMoreToReclaim = engine.reclaimMemory();
+            canContinue = budget.freePageBytes(engine) > freePageBytes
+                    || node.history().sealToFreeMemory(EVICTED_BYTES_PER_STEP, /* mayWait= */ false, access)
+                    || evictor.freeMemory(EVICTED_BYTES_PER_STEP, /* freeBytes= */ 0, sparedKey, sparedLength, access)
+                    || hasMoreToReclaim;
+        }
+        return budget.freePageBytes(engine) >= neededBytes;
     }
 
     /**
@@ -456,8 +492,11 @@ final class WriteAdmissionControl {
         }
         long neededBytes = overcommittedBytes;
         overcommittedBytes = 0;
-        refreshFreeBytes();
         try {
+            if (hasDiskSpace()) {
+                var _ = reclaimPages(/* neededBytes= */ 0, /* sparedKey= */ 0, /* sparedLength= */ 0, access);
+            }
+            refreshFreeBytes();
             if (freeBytes != DISK_FULL_MARKER
                     && node.history()
                             .sealToFreeMemory(-Math.min(freeBytes, messagingFreeBytes), /* mayWait= */ false, access)) {

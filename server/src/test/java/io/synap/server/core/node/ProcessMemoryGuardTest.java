@@ -24,7 +24,7 @@ final class ProcessMemoryGuardTest {
     private long check(long data, long process) {
         dataMib = data;
         processMib = process;
-        var _ = guard.check(budget);
+        var _ = guard.check(budget, data * MIB);
         return budget.effectiveMaxBytes() / MIB;
     }
 
@@ -45,6 +45,21 @@ final class ProcessMemoryGuardTest {
         assertThat(check(135, 485)).isEqualTo(135);
         assertThat(check(135, 495)).isEqualTo(135);
         assertThat(check(135, 470)).isEqualTo(145);
+    }
+
+    @Test
+    void theShareOfMessagesFallsWithTheCeiling() {
+        budget.setMessagingPercentMax(50);
+        assertThat(check(100, 480)).isEqualTo(100);
+        assertThat(budget.effectiveMessagingMaxBytes()).isEqualTo(50 * MIB);
+    }
+
+    @Test
+    void buffersGetWhatTheProcessHasLeftAndAQuarterOfTheMargin() {
+        assertThat(check(100, 450)).isEqualTo(130);
+        assertThat(budget.bufferBytesMax()).isEqualTo(38 * MIB);
+        assertThat(check(100, 490)).isEqualTo(90);
+        assertThat(budget.bufferBytesMax()).isEqualTo(8 * MIB);
     }
 
     @Test

@@ -117,7 +117,7 @@ final class WriteAdmissionControlTest {
             int refused = 0;
             for (int i = 0; i < 3_000; i++) {
                 if (i % 100 == 0) {
-                    var _ = guard.check(budget);
+                    var _ = guard.check(budget, engine.reservedBytes());
                 }
                 access.refreshClockAndBudget();
                 refused += write(set(policy + ":" + i, 10_000)) == ErrorCode.OUT_OF_MEMORY ? 1 : 0;
@@ -126,6 +126,27 @@ final class WriteAdmissionControlTest {
             assertThat(engine.reservedBytes()).isLessThanOrEqualTo(16 * mebibyte);
             assertThat(engine.usedBytes()).isGreaterThan(4 * mebibyte);
         }
+    }
+
+    /** Random eviction leaves some of the small values in each page, and the guard does not check again. */
+    @Test
+    void shiftToLargeValuesDoesNotOutgrowTheProcessBetweenTwoChecks() {
+        long mebibyte = 1 << 20;
+        budget.change(1_000 * mebibyte, EvictionPolicy.ALLKEYS_RANDOM);
+        // The data and its pages may have 62 MiB.
+        var _ = new ProcessMemoryGuard(() -> 58 * mebibyte, () -> 128 * mebibyte).check(budget, 0);
+        for (int i = 0; i < 70_000; i++) {
+            access.refreshClockAndBudget();
+            assertThat(write(set("small:" + i, 900))).isNull();
+        }
+        int refused = 0;
+        for (int i = 0; i < 300; i++) {
+            access.refreshClockAndBudget();
+            refused += write(set("large:" + i, 200_000)) == ErrorCode.OUT_OF_MEMORY ? 1 : 0;
+            assertThat(engine.pagePool().allocatedBytes()).isLessThan(63 * mebibyte);
+        }
+        assertThat(refused).isLessThan(5);
+        assertThat(engine.usedBytes()).isGreaterThan(40 * mebibyte);
     }
 
     /** Stores one large value and 1,000 small values, and sets a memory limit that leaves {@code free} bytes. */
