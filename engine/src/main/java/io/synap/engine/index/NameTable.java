@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * in the order of names. Confined to its shard's lock.
  */
 public final class NameTable<T extends NameTableEntry> {
-    private static final int SLOTS_MIN = 16;
+    private static final int SLOTS_MIN = 4;
 
     private final long seed;
     private final TreeMap<byte[], T> sorted = new TreeMap<>(Arrays::compareUnsigned);

@@ -14,6 +14,8 @@ import java.util.function.LongPredicate;
  * table: a number's high bits select a page, and its low bits an 8-byte slot in that page. An empty page is freed, so
  * old numbers use no memory. Confined to its shard's lock.
  *
+ * <p>A page allocates only a window of its slots, which grows on demand, so an index with few blocks is small.
+ *
  * <p>Each page is a copy-on-write unit: before it changes, its blocks are copied to the open shard snapshots (images)
  * that still need them.
  */
@@ -36,6 +38,12 @@ public final class PagedIndex {
     /** The size of a page object on the heap. */
     private static final int PAGE_OBJECT_BYTES = 64;
 
+    /** A window has this many times the slots that its blocks span when it is allocated. */
+    private static final int WINDOW_GROWTH_FACTOR = 8;
+
+    /** The array of pages shrinks while it is longer than this, and mostly unused. */
+    private static final int PAGES_KEPT = 16;
+
     private final int pageShift;
     private final int slotMask;
     private final SlabAllocator slab;
@@ -47,7 +55,7 @@ public final class PagedIndex {
      */
     private long lastImageMark = Long.MAX_VALUE;
     /** The pages, sorted by number, from {@code startIndex} (inclusive) to {@code endIndex} (exclusive). */
-    private Page[] pages = new Page[4];
+    private Page[] pages = new Page[1];
 
     private int startIndex;
     private int endIndex;
@@ -60,7 +68,7 @@ public final class PagedIndex {
     /**
      * Creates an index with a custom page size.
      *
-     * @param pageSlots the number of slots per page, a power of two; choose a small number if only a few blocks of a
+     * @param pageSlots the number of slots per page, a power of two up to 16,384; choose a small number if only a few blocks of a
      *     page are long-lived
      */
     public PagedIndex(SlabAllocator slab, CopyOnWriteUnitRegistry units, BlockOwner blockOwner, int pageSlots) {
@@ -81,7 +89,7 @@ public final class PagedIndex {
         return endIndex - startIndex;
     }
 
-    /** The size of a page, on and off the heap. */
+    /** The logical size of a page: all of its slots, and its object on the heap. */
     public static int pageBytes(int pageSlots) {
         return SizeClasses.blockBytes(8 * pageSlots) + PAGE_OBJECT_BYTES;
     }
@@ -100,7 +108,7 @@ public final class PagedIndex {
     /** The block with this number; 0 if there is none. */
     public long get(long number) {
         int pageIndex = findPageIndex(number >>> pageShift);
-        return pageIndex < 0 ? 0 : RawMemory.getLong(pages[pageIndex].slotsAddress + slotOffset(number));
+        return pageIndex < 0 ? 0 : pages[pageIndex].block(slotOf(number));
     }
 
     /** Must be called before each change of the block with this number, which must exist. */
@@ -112,14 +120,14 @@ public final class PagedIndex {
     public void put(long number, long block) {
         Page page = getOrCreatePage(number >>> pageShift);
         units.beforeChange(page);
-        RawMemory.putLong(page.slotsAddress + slotOffset(number), block);
+        setBlock(page, slotOf(number), block);
         page.count++;
         size++;
     }
 
     /** Updates the address of a block that was relocated without changing its content. */
     public void updateAddress(long number, long block) {
-        RawMemory.putLong(pages[findPageIndex(number >>> pageShift)].slotsAddress + slotOffset(number), block);
+        setBlock(pages[findPageIndex(number >>> pageShift)], slotOf(number), block);
     }
 
     /** Removes the block with this number, which must exist. */
@@ -127,10 +135,10 @@ public final class PagedIndex {
         int pageIndex = findPageIndex(number >>> pageShift);
         Page page = pages[pageIndex];
         units.beforeChange(page);
-        RawMemory.putLong(page.slotsAddress + slotOffset(number), 0);
+        RawMemory.putLong(page.slotAddress(slotOf(number)), 0);
         size--;
         if (--page.count == 0) {
-            slab.free(page.slotsAddress);
+            freeWindow(page);
             units.remove(page);
             removePage(pageIndex);
         }
@@ -172,7 +180,7 @@ public final class PagedIndex {
         while (pageIndex < endIndex) {
             Page page = pages[pageIndex];
             for (; slot <= slotMask; slot++) {
-                if (RawMemory.getLong(page.slotsAddress + 8L * slot) != 0) {
+                if (page.block(slot) != 0) {
                     return (page.number << pageShift) + slot;
                 }
             }
@@ -193,7 +201,7 @@ public final class PagedIndex {
         while (pageIndex >= startIndex) {
             Page page = pages[pageIndex];
             for (; slot >= 0; slot--) {
-                if (RawMemory.getLong(page.slotsAddress + 8L * slot) != 0) {
+                if (page.block(slot) != 0) {
                     return (page.number << pageShift) + slot;
                 }
             }
@@ -203,8 +211,48 @@ public final class PagedIndex {
         return -1;
     }
 
-    private long slotOffset(long number) {
-        return 8 * (number & slotMask);
+    private int slotOf(long number) {
+        return (int) number & slotMask;
+    }
+
+    private void setBlock(Page page, int slot, long block) {
+        if (!page.isInWindow(slot)) {
+            moveWindow(page, slot);
+        }
+        RawMemory.putLong(page.slotAddress(slot), block);
+    }
+
+    /** Replaces the window of a page by one that covers its blocks and this slot. */
+    private void moveWindow(Page page, int slot) {
+        int first = page.firstSlot;
+        int end = first + page.windowSlots;
+        while (first < end && RawMemory.getLong(page.slotAddress(first)) == 0) {
+            first++;
+        }
+        while (first < end && RawMemory.getLong(page.slotAddress(end - 1)) == 0) {
+            end--;
+        }
+        int low = first == end ? slot : Math.min(slot, first);
+        int span = first == end ? 1 : Math.max(slot + 1, end) - low;
+        // An index that has several pages is likely to fill this one too.
+        int wanted = pageCount() > 1 ? slotMask + 1 : WINDOW_GROWTH_FACTOR * span;
+        int slots = Math.min(slotMask + 1, Math.max(wanted, page.windowSlots));
+        int firstSlot = Math.min(low, slotMask + 1 - slots);
+        long window = slab.allocate(Long.BYTES * slots);
+        RawMemory.fill(window, Long.BYTES * slots, (byte) 0);
+        if (first < end) {
+            RawMemory.copy(page.slotAddress(first), window + 8L * (first - firstSlot), 8L * (end - first));
+        }
+        freeWindow(page);
+        page.windowAddress = window;
+        page.firstSlot = (short) firstSlot;
+        page.windowSlots = (short) slots;
+    }
+
+    private void freeWindow(Page page) {
+        if (page.windowAddress != 0) {
+            slab.free(page.windowAddress);
+        }
     }
 
     /** The position of a page, or the complement of where it would be inserted. */
@@ -242,10 +290,7 @@ public final class PagedIndex {
         if (pageIndex >= 0) {
             return pages[pageIndex];
         }
-        int bytes = 8 * (slotMask + 1);
-        long slotsAddress = slab.allocate(bytes);
-        RawMemory.fill(slotsAddress, bytes, (byte) 0);
-        Page page = new Page(this, pageNumber, slotsAddress);
+        Page page = new Page(this, pageNumber);
         insertPage(~pageIndex, page);
         units.add(page);
         return page;
@@ -283,19 +328,28 @@ public final class PagedIndex {
             startIndex = 0;
             endIndex = 0;
         }
+        if (pages.length > PAGES_KEPT && pageCount() < pages.length / 4) {
+            pages = Arrays.copyOfRange(pages, startIndex, startIndex + pages.length / 2);
+            endIndex -= startIndex;
+            startIndex = 0;
+        }
     }
 
     /** A range of consecutive numbers with their blocks. */
     public static final class Page extends CopyOnWriteUnit {
         private PagedIndex owner;
         private final long number;
-        private final long slotsAddress;
         private int count;
 
-        Page(PagedIndex owner, long number, long slotsAddress) {
+        /** The allocated slots, from {@link #firstSlot} on; 0 if there are none. All other slots have no block. */
+        private long windowAddress;
+
+        private short firstSlot;
+        private short windowSlots;
+
+        Page(PagedIndex owner, long number) {
             this.owner = owner;
             this.number = number;
-            this.slotsAddress = slotsAddress;
         }
 
         /** The number of blocks in the page. */
@@ -315,7 +369,15 @@ public final class PagedIndex {
 
         /** The block in a slot, counted from 0; 0 if there is none. */
         public long block(int slot) {
-            return RawMemory.getLong(slotsAddress + 8L * slot);
+            return isInWindow(slot) ? RawMemory.getLong(slotAddress(slot)) : 0;
+        }
+
+        private boolean isInWindow(int slot) {
+            return slot >= firstSlot && slot < firstSlot + windowSlots;
+        }
+
+        private long slotAddress(int slot) {
+            return windowAddress + 8L * (slot - firstSlot);
         }
 
         @Override

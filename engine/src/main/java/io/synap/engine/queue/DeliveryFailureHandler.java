@@ -132,7 +132,7 @@ final class DeliveryFailureHandler {
         long deadLetter = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, event, error, errorLength, reason.code(), now);
         queue.memory.messages.free(message);
-        queue.deadLetters.add(deadLetter, queue.nextDeadLetterNumber++);
+        queue.ownDeadLetters().add(deadLetter, queue.nextDeadLetterNumber++);
         for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.deadLetters.size() > deadLettersMax; i++) {
             dropOldestDeadLetter(queue);
         }

@@ -9,6 +9,7 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueSetting;
+import java.util.Arrays;
 
 /**
  * A work queue with its settings, counters and messages. Confined to its shard's lock.
@@ -31,9 +32,13 @@ import io.synap.protocol.oplog.QueueSetting;
  *
  * <p>As a copy-on-write unit of a shard image, this object covers only the queue's metadata. Messages are saved page by
  * page.
+ *
+ * <p>The consumers, deduplication ids and dead letters are {@link SharedQueueParts} until the queue has some. Add to
+ * them only through {@link #ownConsumers}, {@link #ownDedup} and {@link #ownDeadLetters}.
  */
+@SuppressWarnings("ReferenceEquality") // Identity tells a shared empty part from the queue's own.
 public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
-    /** The approximate size of a queue's metadata. */
+    /** The logical size of a queue's metadata. */
     private static final long METADATA_BYTES = 2048;
 
     /**
@@ -48,14 +53,22 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** The skips after crashes end here, far below the ids of a recovered shard. */
     private static final long SKIPPED_ID_MAX = (1L << 47) - 1;
 
+    /** The counters up to ACKED, which every queue uses. */
+    private static final int COMMON_COUNTERS = QueueCounter.ACKED.index() + 1;
+
     private final byte[] name;
     private final QueueMessageImageCodec imageCodec;
+    private final SharedQueueParts shared;
     final QueueMemory memory;
-    final QueueConsumerTable consumers;
-    final DeduplicationIndex dedup;
-    final long[] settings = new long[QueueSetting.COUNT];
-    final long[] counters = new long[QueueCounter.COUNT];
 
+    /** Shared with other queues, so a change replaces the array. */
+    private long[] settings = SharedQueueParts.defaultSettings();
+
+    /** The counters beyond its length are 0. */
+    private long[] counters = new long[COMMON_COUNTERS];
+
+    QueueConsumerTable consumers;
+    DeduplicationIndex dedup;
     QueueBacklog backlog;
     DeadLetterStore deadLetters;
 
@@ -85,18 +98,16 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** The deadline in the schedule of {@link ShardQueueStore}. */
     long scheduledDeadline = Long.MAX_VALUE;
 
-    Queue(QueueMemory memory, byte[] name, int number) {
-        this.memory = memory;
+    Queue(SharedQueueParts shared, byte[] name, int number) {
+        this.shared = shared;
+        this.memory = shared.memory;
         this.name = name;
         this.number = number;
         imageCodec = new QueueMessageImageCodec(name, memory);
-        consumers = new QueueConsumerTable(memory.hashSeed);
-        dedup = new DeduplicationIndex(memory, name);
+        consumers = shared.noConsumers;
+        dedup = shared.noDedupIds;
         backlog = new QueueBacklog(memory, imageCodec);
-        deadLetters = new DeadLetterStore(memory, imageCodec);
-        for (QueueSetting setting : QueueSetting.values()) {
-            settings[setting.index()] = setting.defaultValue();
-        }
+        deadLetters = shared.noDeadLetters;
         memory.used.add(metadataBytes());
     }
 
@@ -107,6 +118,42 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     public long setting(QueueSetting setting) {
         return settings[setting.index()];
+    }
+
+    /** Returns a copy of all settings, by their index. */
+    long[] copyOfSettings() {
+        return settings.clone();
+    }
+
+    /** Replaces all settings. The array must not be changed afterwards. */
+    void replaceSettings(long[] values) {
+        settings = shared.share(values);
+    }
+
+    /** Returns a copy of all counters, by their index. */
+    long[] copyOfCounters() {
+        return Arrays.copyOf(counters, QueueCounter.COUNT);
+    }
+
+    QueueConsumerTable ownConsumers() {
+        if (consumers == shared.noConsumers) {
+            consumers = new QueueConsumerTable(memory.hashSeed);
+        }
+        return consumers;
+    }
+
+    DeduplicationIndex ownDedup() {
+        if (dedup == shared.noDedupIds) {
+            dedup = new DeduplicationIndex(memory, name);
+        }
+        return dedup;
+    }
+
+    DeadLetterStore ownDeadLetters() {
+        if (deadLetters == shared.noDeadLetters) {
+            deadLetters = new DeadLetterStore(memory, imageCodec);
+        }
+        return deadLetters;
     }
 
     /**
@@ -146,7 +193,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     public long counter(QueueCounter counter) {
-        return counters[counter.index()];
+        return counter.index() < counters.length ? counters[counter.index()] : 0;
     }
 
     /** The number of messages in a state. */
@@ -236,6 +283,12 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     void increment(QueueCounter counter, long delta) {
+        if (counter.index() >= counters.length) {
+            if (delta == 0) {
+                return;
+            }
+            counters = copyOfCounters();
+        }
         counters[counter.index()] += delta;
     }
 
@@ -286,13 +339,11 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long purge(PurgeScope scope, boolean clearsDedupIds, long now) {
         long countBefore = backlog.size() + deadLetters.size();
         if (scope != PurgeScope.READY && deadLetters.size() > 0) {
-            deadLetters.close();
-            memory.retire(deadLetters);
-            deadLetters = new DeadLetterStore(memory, imageCodec);
+            retireDeadLetters();
         }
         long leased = backlog.count(QueueMessageState.LEASED);
         if (scope == PurgeScope.ALL) {
-            consumers.clear();
+            consumers = shared.noConsumers;
             replaceBacklog(new QueueBacklog(memory, imageCodec));
         } else if (scope == PurgeScope.READY && (backlog.size() - leased) * LEASE_TRANSFERS_PER_REMOVAL <= leased) {
             // Nearly all messages are leased, so removing the others one by one is cheaper than replacing the backlog.
@@ -305,7 +356,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         long purged = countBefore - backlog.size() - deadLetters.size();
         increment(QueueCounter.PURGED, purged);
         if (clearsDedupIds && purged > 0) {
-            dedup.onPurged(nextId);
+            ownDedup().onPurged(nextId);
         }
         return purged;
     }
@@ -329,14 +380,23 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         backlog = replacement;
     }
 
+    private void retireDeadLetters() {
+        if (deadLetters != shared.noDeadLetters) {
+            deadLetters.close();
+            memory.retire(deadLetters);
+            deadLetters = shared.noDeadLetters;
+        }
+    }
+
     /** Retires all of the queue's data, which is then freed incrementally. */
     void close() {
         backlog.close();
         memory.retire(backlog);
-        deadLetters.close();
-        memory.retire(deadLetters);
-        dedup.close();
-        memory.retire(dedup);
+        retireDeadLetters();
+        if (dedup != shared.noDedupIds) {
+            dedup.close();
+            memory.retire(dedup);
+        }
         memory.used.add(-metadataBytes());
     }
 

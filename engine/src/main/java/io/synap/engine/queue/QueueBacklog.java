@@ -35,7 +35,6 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     /** The DELAYED and WAITING messages, keyed by (message id, 0). */
     private final OrderedIndex heldBack;
 
-    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
     private final long[] countsByState = new long[QueueMessageState.COUNT];
     private long bytes;
     private long leasedBytes;
@@ -53,7 +52,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         this.memory = memory;
         byteCounter = new QueueByteCounter(memory.used);
         messages = new PagedIndex(memory.nodes, memory.units, blockOwner);
-        ready = new ReadyMessages(memory.nodes, byteCounter, messages);
+        ready = new ReadyMessages(memory, byteCounter, messages);
         leases = new OrderedIndex(memory.nodes);
         timers = new OrderedIndex(memory.nodes);
         chains = new OrderedIndex(memory.nodes);
@@ -446,6 +445,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
 
     /** The id of the oldest message of a chain; 0 if there is none. */
     private long chainHeadId(long chain) {
+        OrderedIndex.Item indexItem = memory.indexItem;
         return chains.seek(chain, 0, indexItem) && indexItem.major == chain ? indexItem.minor : 0;
     }
 }

@@ -123,15 +123,6 @@ final class QueueConsumerTable {
         return consumer;
     }
 
-    /** Removes all consumers. None may have messages in flight. */
-    void clear() {
-        byName.clear();
-        byNumber = new Consumer[4];
-        freeCount = 0;
-        nextNumber = 0;
-        activeCount = 0;
-    }
-
     /** The consumers in the order of their names; this may include some without messages in flight. */
     Iterable<Consumer> all() {
         return byName.all();

@@ -17,10 +17,10 @@ final class QueueDigest {
         digest = KeyHash.mix(digest, queue.nextDedupNumber);
         digest = KeyHash.mix(digest, queue.deliveryCounter);
         digest = KeyHash.mix(digest, queue.tailRequeueCount);
-        for (long setting : queue.settings) {
+        for (long setting : queue.copyOfSettings()) {
             digest = KeyHash.mix(digest, setting);
         }
-        for (long counter : queue.counters) {
+        for (long counter : queue.copyOfCounters()) {
             digest = KeyHash.mix(digest, counter);
         }
         digest = queue.redrives.digest(digest);

@@ -38,8 +38,8 @@ final class QueueImageCodec {
         body.putLong(queue.nextDeadLetterNumber);
         body.putLong(queue.nextDedupNumber);
         body.putLong(queue.deliveryCounter);
-        putAll(body, queue.settings);
-        putAll(body, queue.counters);
+        putAll(body, queue.copyOfSettings());
+        putAll(body, queue.copyOfCounters());
         queue.redrives.write(body);
         body.putInt(queue.consumers.activeCount());
         for (QueueConsumerTable.Consumer consumer : queue.consumers.all()) {
@@ -60,18 +60,22 @@ final class QueueImageCodec {
         queue.nextDeadLetterNumber = body.getLong();
         queue.nextDedupNumber = body.getLong();
         queue.deliveryCounter = body.getLong();
-        getAll(body, queue.settings);
-        getAll(body, queue.counters);
+        queue.replaceSettings(getAll(body, queue.copyOfSettings()));
+        long[] counters = getAll(body, queue.copyOfCounters());
+        for (QueueCounter counter : QueueCounter.values()) {
+            queue.increment(counter, counters[counter.index()]);
+        }
         queue.redrives.restore(body);
         int consumers = body.getInt();
         for (int i = 0; i < consumers; i++) {
             int number = body.getInt();
-            queue.consumers.restore(body.getByteArray(), number);
+            queue.ownConsumers().restore(body.getByteArray(), number);
         }
         queue.consumers.finishRestore();
         queue.hasPurgeState = body.hasMore();
-        if (queue.hasPurgeState) {
-            queue.dedup.onPurged(body.getLong());
+        long purgedBelowId = queue.hasPurgeState ? body.getLong() : 0;
+        if (purgedBelowId != 0) {
+            queue.ownDedup().onPurged(purgedBelowId);
         }
         queue.tailRequeueCount = body.hasMore() ? body.getLong() : 0;
     }
@@ -80,7 +84,8 @@ final class QueueImageCodec {
         body.putByte(values.length).putLongs(values);
     }
 
-    private static void getAll(OperationBodyReader body, long[] values) {
+    /** Overwrites the values that the image has, and returns the array. */
+    private static long[] getAll(OperationBodyReader body, long[] values) {
         int count = body.getByte();
         if (count > values.length) {
             throw new IllegalStateException("a queue of an image has settings or counters of a later version");
@@ -88,5 +93,6 @@ final class QueueImageCodec {
         for (int i = 0; i < count; i++) {
             values[i] = body.getLong();
         }
+        return values;
     }
 }

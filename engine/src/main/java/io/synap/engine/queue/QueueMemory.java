@@ -3,6 +3,7 @@ package io.synap.engine.queue;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SlabAllocator;
 import java.util.ArrayDeque;
@@ -33,6 +34,10 @@ final class QueueMemory {
     final CopyOnWriteUnitRegistry units;
     final long hashSeed;
     final SingleWriterCounter used = new SingleWriterCounter();
+
+    /** Receives the result of a seek in any index of the shard's queues, and is read at once. */
+    final OrderedIndex.Item indexItem = new OrderedIndex.Item();
+
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
     QueueMemory(DataTypeStore.ShardResources parts) {

@@ -132,7 +132,7 @@ final class QueuePublishExecutor {
         long id = queue.nextId++;
         long window = queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS);
         if (newMessage.dedupIdLength > 0 && window > 0) {
-            queue.dedup.add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
+            queue.ownDedup().add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
         }
         long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
         queue.backlog.add(message, newMessage.delayMillis == 0 ? 0 : now + newMessage.delayMillis, now);

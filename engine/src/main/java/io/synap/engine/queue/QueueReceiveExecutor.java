@@ -44,7 +44,7 @@ final class QueueReceiveExecutor {
                 delivered = deliverWithoutAck(queue, countMax, now, sink);
             } else {
                 QueueConsumerTable.Consumer recipient =
-                        consumer != null ? consumer : queue.consumers.add(name, nameLength, queueCount);
+                        consumer != null ? consumer : queue.ownConsumers().add(name, nameLength, queueCount);
                 long lease = leaseMillis > 0 ? leaseMillis : queue.setting(QueueSetting.LEASE_MILLIS);
                 delivered = lease(queue, recipient, countMax, lease, now, sink);
             }

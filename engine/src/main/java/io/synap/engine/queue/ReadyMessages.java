@@ -2,8 +2,9 @@ package io.synap.engine.queue;
 
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
-import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.oplog.Incarnations;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The READY messages of a queue, ordered by priority and id, except for messages that were requeued at the tail.
@@ -20,6 +21,16 @@ import io.synap.protocol.oplog.Incarnations;
 final class ReadyMessages {
     static final int PRIORITIES = 10;
 
+    /** The messages of one priority. */
+    private static final class Level {
+        long head;
+        long tail;
+        long count;
+        long outOfOrderCount;
+    }
+
+    private final QueueMemory memory;
+
     /** Performs index inserts and removals, and charges their memory to the shard. */
     private final QueueByteCounter byteCounter;
 
@@ -32,21 +43,19 @@ final class ReadyMessages {
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
     private final OrderedIndex requeuedAtTail;
 
-    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
-    private final long[] heads = new long[PRIORITIES];
-    private final long[] tails = new long[PRIORITIES];
-    private final long[] counts = new long[PRIORITIES];
-    private final long[] outOfOrderCounts = new long[PRIORITIES];
+    /** By priority; null until a message has that priority. */
+    private final @Nullable Level[] levels = new Level[PRIORITIES];
     /** One bit for each priority with messages. */
     private int priorityMask;
 
     private long size;
 
-    ReadyMessages(SlabAllocator nodes, QueueByteCounter byteCounter, PagedIndex messages) {
+    ReadyMessages(QueueMemory memory, QueueByteCounter byteCounter, PagedIndex messages) {
+        this.memory = memory;
         this.byteCounter = byteCounter;
         this.messages = messages;
-        this.outOfOrder = new OrderedIndex(nodes);
-        this.requeuedAtTail = new OrderedIndex(nodes);
+        this.outOfOrder = new OrderedIndex(memory.nodes);
+        this.requeuedAtTail = new OrderedIndex(memory.nodes);
     }
 
     long size() {
@@ -54,7 +63,8 @@ final class ReadyMessages {
     }
 
     long count(int priority) {
-        return counts[priority];
+        Level level = levels[priority];
+        return level == null ? 0 : level.count;
     }
 
     /** The first message of the highest priority; 0 if there is none. */
@@ -80,10 +90,12 @@ final class ReadyMessages {
     }
 
     private long firstOfPriority(int priority) {
-        long head = heads[priority];
-        if (outOfOrderCounts[priority] == 0) {
+        Level level = level(priority);
+        long head = level.head;
+        if (level.outOfOrderCount == 0) {
             return head;
         }
+        OrderedIndex.Item indexItem = memory.indexItem;
         if (!outOfOrder.seek(major(priority, 0), 0, indexItem)) {
             throw new IllegalStateException("a returned message is missing");
         }
@@ -94,32 +106,49 @@ final class ReadyMessages {
     }
 
     void add(long message) {
-        int priority = QueueMessageBlock.priority(message);
+        place(message, countAdded(QueueMessageBlock.priority(message)));
+    }
+
+    /** Counts one more message, and returns its level. */
+    private Level countAdded(int priority) {
+        Level level = levels[priority];
+        if (level == null) {
+            level = new Level();
+            levels[priority] = level;
+        }
+        level.count++;
+        priorityMask |= 1 << priority;
+        size++;
+        return level;
+    }
+
+    /** The level of a priority that has messages. */
+    private Level level(int priority) {
+        return Objects.requireNonNull(levels[priority]);
+    }
+
+    /** Puts a message into the list or the out-of-order index. */
+    private void place(long message, Level level) {
         long id = QueueMessageBlock.id(message);
-        long head = heads[priority];
-        long tail = tails[priority];
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
             byteCounter.insert(requeuedAtTail, id, 0, 0);
             byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
-            addOutOfOrder(message);
-        } else if (head == 0) {
-            link(0, message, 0, priority);
-        } else if (id > QueueMessageBlock.id(tail)) {
-            link(tail, message, 0, priority);
-        } else if (id < QueueMessageBlock.id(head)) {
-            link(0, message, head, priority);
+            addOutOfOrder(message, level);
+        } else if (level.head == 0) {
+            link(0, message, 0, level);
+        } else if (id > QueueMessageBlock.id(level.tail)) {
+            link(level.tail, message, 0, level);
+        } else if (id < QueueMessageBlock.id(level.head)) {
+            link(0, message, level.head, level);
         } else {
-            addOutOfOrder(message);
+            addOutOfOrder(message, level);
         }
-        counts[priority]++;
-        priorityMask |= 1 << priority;
-        size++;
     }
 
-    private void addOutOfOrder(long message) {
+    private void addOutOfOrder(long message, Level level) {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ true);
         outOfOrder.insert(major(message), requeueNumberOf(message), QueueMessageBlock.id(message));
-        outOfOrderCounts[QueueMessageBlock.priority(message)]++;
+        level.outOfOrderCount++;
     }
 
     /** Orders a message after the message with {@code afterId}, for as long as it stays READY. */
@@ -133,12 +162,13 @@ final class ReadyMessages {
 
     void remove(long message) {
         int priority = QueueMessageBlock.priority(message);
+        Level level = level(priority);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
             QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
             if (!outOfOrder.remove(major(message), requeueNumberOf(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
-            outOfOrderCounts[priority]--;
+            level.outOfOrderCount--;
             if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
                 QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ false);
                 byteCounter.remove(requeuedAtTail, QueueMessageBlock.id(message), 0);
@@ -147,10 +177,10 @@ final class ReadyMessages {
         } else {
             long previous = QueueMessageBlock.firstStateWord(message);
             long next = QueueMessageBlock.secondStateWord(message);
-            setNext(previous, next, priority);
-            setPrevious(next, previous, priority);
+            setNext(previous, next, level);
+            setPrevious(next, previous, level);
         }
-        if (--counts[priority] == 0) {
+        if (--level.count == 0) {
             priorityMask &= ~(1 << priority);
         }
         size--;
@@ -159,9 +189,9 @@ final class ReadyMessages {
     /** Updates the list links after a message's block was relocated. */
     void onRelocated(long message) {
         if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
-            int priority = QueueMessageBlock.priority(message);
-            setNext(QueueMessageBlock.firstStateWord(message), message, priority);
-            setPrevious(QueueMessageBlock.secondStateWord(message), message, priority);
+            Level level = level(QueueMessageBlock.priority(message));
+            setNext(QueueMessageBlock.firstStateWord(message), message, level);
+            setPrevious(QueueMessageBlock.secondStateWord(message), message, level);
         }
     }
 
@@ -172,24 +202,24 @@ final class ReadyMessages {
     }
 
     /** Links a message between two neighbours; 0 stands for the end of the list. */
-    private void link(long previous, long message, long next, int priority) {
+    private static void link(long previous, long message, long next, Level level) {
         QueueMessageBlock.setFirstStateWord(message, previous);
         QueueMessageBlock.setSecondStateWord(message, next);
-        setNext(previous, message, priority);
-        setPrevious(next, message, priority);
+        setNext(previous, message, level);
+        setPrevious(next, message, level);
     }
 
-    private void setNext(long previous, long message, int priority) {
+    private static void setNext(long previous, long message, Level level) {
         if (previous == 0) {
-            heads[priority] = message;
+            level.head = message;
         } else {
             QueueMessageBlock.setSecondStateWord(previous, message);
         }
     }
 
-    private void setPrevious(long next, long message, int priority) {
+    private static void setPrevious(long next, long message, Level level) {
         if (next == 0) {
-            tails[priority] = message;
+            level.tail = message;
         } else {
             QueueMessageBlock.setFirstStateWord(next, message);
         }

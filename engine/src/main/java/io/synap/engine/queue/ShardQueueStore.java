@@ -44,6 +44,7 @@ public final class ShardQueueStore implements DataTypeStore {
     private static final int REDRIVE_FIRST_BATCH = 1_000;
 
     private final QueueMemory memory;
+    private final SharedQueueParts sharedParts;
     private final ReadinessListener readinessListener;
     private final ShardIncarnation incarnation;
     private final NameTable<Queue> queues;
@@ -64,6 +65,7 @@ public final class ShardQueueStore implements DataTypeStore {
 
     public ShardQueueStore(ShardResources resources) {
         memory = new QueueMemory(resources);
+        sharedParts = new SharedQueueParts(memory);
         readinessListener = resources.readiness();
         incarnation = resources.incarnation();
         queues = new NameTable<>(resources.hashSeed());
@@ -181,22 +183,24 @@ public final class ShardQueueStore implements DataTypeStore {
         } else {
             memory.units.beforeChange(queue);
         }
+        long[] settings = queue.copyOfSettings();
         while (body.hasMore()) {
             QueueSetting setting = QueueSetting.ofCode(body.getByte());
             long value = body.getLong();
             if (setting == null || !setting.allows(value)) {
                 throw new IllegalStateException("an operation has an unknown setting or one out of range");
             }
-            if (queue.settings[setting.index()] != value) {
-                queue.settings[setting.index()] = value;
+            if (settings[setting.index()] != value) {
+                settings[setting.index()] = value;
                 outcome.markApplied(0);
             }
         }
+        queue.replaceSettings(settings);
         rescheduleAndNotify(queue, outcome.applied());
     }
 
     private Queue add(byte[] name, int number) {
-        Queue queue = new Queue(memory, name, number);
+        Queue queue = new Queue(sharedParts, name, number);
         queues.add(queue);
         memory.units.add(queue);
         indexByNumber(queue);
@@ -342,7 +346,7 @@ public final class ShardQueueStore implements DataTypeStore {
             byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item));
             // Messages can precede their queue's metadata in a snapshot. Number 0 marks a queue whose metadata is not
             // restored yet.
-            queue = new Queue(memory, name, 0);
+            queue = new Queue(sharedParts, name, 0);
             queues.add(queue);
             memory.units.add(queue);
         }
@@ -357,13 +361,13 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_MESSAGE_IMAGE -> {
                 long message = QueueMessageImageCodec.restore(memory, item);
                 if (QueueMessageBlock.state(message) == QueueMessageState.DEAD) {
-                    queue.deadLetters.restore(message);
+                    queue.ownDeadLetters().restore(message);
                 } else {
                     queue.backlog.restore(message);
                 }
             }
             case OperationType.QUEUE_DEDUP_IMAGE ->
-                queue.dedup.restore(EncodedOperation.valueAddress(item), EncodedOperation.valueLength(item));
+                queue.ownDedup().restore(EncodedOperation.valueAddress(item), EncodedOperation.valueLength(item));
             default -> throw new IllegalStateException("an item has an unknown type");
         }
     }
