@@ -125,9 +125,7 @@ public final class OrderedIndex {
             if (index == count) {
                 return false;
             }
-            result.major = OrderedIndexNode.major(node, index);
-            result.minor = OrderedIndexNode.minor(node, index);
-            result.payload = OrderedIndexNode.payload(node, index);
+            read(node, index, result);
             return true;
         }
         // If all items of the child are before the key, the result is the first item of the next child.
@@ -139,6 +137,35 @@ public final class OrderedIndex {
         return false;
     }
 
+    /** Finds the last item that is not after (major, minor); false if there is none. */
+    public boolean seekFloor(long major, long minor, Item result) {
+        return root != 0 && seekFloorInSubtree(root, height, major, minor, result);
+    }
+
+    private static boolean seekFloorInSubtree(long node, int level, long major, long minor, Item result) {
+        if (level == 0) {
+            int index = OrderedIndexNode.lowerBound(node, major, minor);
+            index -= OrderedIndexNode.hasKeyAt(node, index, major, minor) ? 0 : 1;
+            if (index >= 0) {
+                read(node, index, result);
+            }
+            return index >= 0;
+        }
+        // If all items of the child are after the key, the result is the last item of the previous child.
+        for (int index = OrderedIndexNode.childFor(node, major, minor); index >= 0; index--) {
+            if (seekFloorInSubtree(OrderedIndexNode.payload(node, index), level - 1, major, minor, result)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void read(long leaf, int index, Item result) {
+        result.major = OrderedIndexNode.major(leaf, index);
+        result.minor = OrderedIndexNode.minor(leaf, index);
+        result.payload = OrderedIndexNode.payload(leaf, index);
+    }
+
     /** Finds an item by random bits; false if there is none. Items in nodes with fewer siblings are somewhat more likely. */
     public boolean sample(long random, Item result) {
         long node = root;
@@ -148,9 +175,7 @@ public final class OrderedIndex {
             int index = (int) Long.remainderUnsigned(bits, count);
             bits = Long.divideUnsigned(bits, count);
             if (level == 0) {
-                result.major = OrderedIndexNode.major(node, index);
-                result.minor = OrderedIndexNode.minor(node, index);
-                result.payload = OrderedIndexNode.payload(node, index);
+                read(node, index, result);
                 return true;
             }
             node = OrderedIndexNode.payload(node, index);

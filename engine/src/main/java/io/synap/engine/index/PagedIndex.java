@@ -7,14 +7,17 @@ import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
 import java.util.Arrays;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps increasing, non-negative numbers, such as message ids, to the addresses of off-heap blocks. It works like a page
  * table: a number's high bits select a page, and its low bits an 8-byte slot in that page. An empty page is freed, so
  * old numbers use no memory. Confined to its shard's lock.
  *
- * <p>A page allocates only a window of its slots, which grows on demand, so an index with few blocks is small.
+ * <p>A page allocates only a window of its slots, which grows on demand, so an index with few blocks is small. The
+ * owner may also {@link #reserve} a number whose content it stores elsewhere. That takes one bit instead of a slot.
  *
  * <p>Each page is a copy-on-write unit: before it changes, its blocks are copied to the open shard snapshots (images)
  * that still need them.
@@ -34,6 +37,9 @@ public final class PagedIndex {
 
     /** The default number of slots per page. */
     public static final int PAGE_SLOTS = 256;
+
+    /** Stands for the block of a number that was passed to {@link #reserve}. */
+    public static final long RESERVED = -1;
 
     /** The size of a page object on the heap. */
     private static final int PAGE_OBJECT_BYTES = 64;
@@ -125,6 +131,18 @@ public final class PagedIndex {
         size++;
     }
 
+    /** Like {@link #put}, but the block is {@link #RESERVED} until {@link #updateAddress} sets it. */
+    public void reserve(long number) {
+        Page page = getOrCreatePage(number >>> pageShift);
+        units.beforeChange(page);
+        if (page.reservedBits == null) {
+            page.reservedBits = new long[Math.ceilDiv(slotMask + 1, Long.SIZE)];
+        }
+        page.reservedBits[slotOf(number) / Long.SIZE] |= 1L << slotOf(number);
+        page.count++;
+        size++;
+    }
+
     /** Updates the address of a block that was relocated without changing its content. */
     public void updateAddress(long number, long block) {
         setBlock(pages[findPageIndex(number >>> pageShift)], slotOf(number), block);
@@ -135,7 +153,7 @@ public final class PagedIndex {
         int pageIndex = findPageIndex(number >>> pageShift);
         Page page = pages[pageIndex];
         units.beforeChange(page);
-        RawMemory.putLong(page.slotAddress(slotOf(number)), 0);
+        page.clear(slotOf(number));
         size--;
         if (--page.count == 0) {
             freeWindow(page);
@@ -156,7 +174,8 @@ public final class PagedIndex {
         int pageIndex = findPageIndex(number >>> pageShift);
         Page page = pages[pageIndex];
         for (int slot = 0; slot <= slotMask; slot++) {
-            if (page.block(slot) != 0 && !predicate.test(page.block(slot))) {
+            long block = page.block(slot);
+            if (block == RESERVED || (block != 0 && !predicate.test(block))) {
                 return false;
             }
         }
@@ -166,6 +185,19 @@ public final class PagedIndex {
         target.insertPage(~insertIndex, page);
         target.size += page.count;
         return true;
+    }
+
+    /** Visits the blocks in the order of their numbers, without the reserved ones. The visitor must not change the index. */
+    public void forEachBlock(LongConsumer visitor) {
+        for (int pageIndex = startIndex; pageIndex < endIndex; pageIndex++) {
+            Page page = pages[pageIndex];
+            for (int slot = page.firstSlot; page.isInWindow(slot); slot++) {
+                long block = RawMemory.getLong(page.slotAddress(slot));
+                if (block != 0) {
+                    visitor.accept(block);
+                }
+            }
+        }
     }
 
     /** The lowest used number that is not below this one; -1 if there is none. */
@@ -219,6 +251,7 @@ public final class PagedIndex {
         if (!page.isInWindow(slot)) {
             moveWindow(page, slot);
         }
+        page.clearReserved(slot);
         RawMemory.putLong(page.slotAddress(slot), block);
     }
 
@@ -234,8 +267,8 @@ public final class PagedIndex {
         }
         int low = first == end ? slot : Math.min(slot, first);
         int span = first == end ? 1 : Math.max(slot + 1, end) - low;
-        // An index that has several pages is likely to fill this one too.
-        int wanted = pageCount() > 1 ? slotMask + 1 : WINDOW_GROWTH_FACTOR * span;
+        // An index that has several pages is likely to fill this one too, unless its numbers are reserved.
+        int wanted = pageCount() > 1 && page.reservedBits == null ? slotMask + 1 : WINDOW_GROWTH_FACTOR * span;
         int slots = Math.min(slotMask + 1, Math.max(wanted, page.windowSlots));
         int firstSlot = Math.min(low, slotMask + 1 - slots);
         long window = slab.allocate(Long.BYTES * slots);
@@ -347,6 +380,9 @@ public final class PagedIndex {
         private short firstSlot;
         private short windowSlots;
 
+        /** One bit for each slot; null if none was ever reserved. */
+        private long @Nullable [] reservedBits;
+
         Page(PagedIndex owner, long number) {
             this.owner = owner;
             this.number = number;
@@ -369,7 +405,23 @@ public final class PagedIndex {
 
         /** The block in a slot, counted from 0; 0 if there is none. */
         public long block(int slot) {
+            if (reservedBits != null && (reservedBits[slot / Long.SIZE] & 1L << slot) != 0) {
+                return RESERVED;
+            }
             return isInWindow(slot) ? RawMemory.getLong(slotAddress(slot)) : 0;
+        }
+
+        private void clear(int slot) {
+            clearReserved(slot);
+            if (isInWindow(slot)) {
+                RawMemory.putLong(slotAddress(slot), 0);
+            }
+        }
+
+        private void clearReserved(int slot) {
+            if (reservedBits != null) {
+                reservedBits[slot / Long.SIZE] &= ~(1L << slot);
+            }
         }
 
         private boolean isInWindow(int slot) {

@@ -61,6 +61,15 @@ final class IncomingQueueMessage {
         return payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX;
     }
 
+    /** Whether its block will be {@linkplain PackedMessageChunk#isPackable packable}. */
+    boolean isPackable(Queue queue) {
+        return delayMillis == 0
+                && orderingKeyLength == 0
+                && maxDeliveries <= PackedMessageChunk.MAX_DELIVERIES_MAX
+                && !isLarge()
+                && blockBytes(queue) <= PackedMessageChunk.MESSAGE_BYTES_MAX;
+    }
+
     /** Returns the size of the block that will store the message. */
     int blockBytes(Queue queue) {
         return QueueMessageBlock.HEADER_BYTES

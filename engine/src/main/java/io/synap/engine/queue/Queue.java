@@ -247,9 +247,18 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return redrives.status();
     }
 
-    /** The message with this id, even if it is a dead letter; 0 if there is none. */
+    /**
+     * The message with this id, even if it is a dead letter; 0 if there is none. A READY message may be a read-only copy,
+     * which is valid until the next message of the shard is looked up.
+     */
     public long find(long id) {
         long message = id <= 0 ? 0 : backlog.get(id);
+        return message != 0 ? message : deadLetters.find(id);
+    }
+
+    /** Like {@link #find}, but never a copy. */
+    long findForChange(long id) {
+        long message = id <= 0 ? 0 : backlog.getForChange(id);
         return message != 0 ? message : deadLetters.find(id);
     }
 
@@ -415,17 +424,21 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         for (long letter = deadLetters.ceiling(0); letter >= 0; letter = deadLetters.ceiling(letter + 1)) {
             checkRestored(deadLetters.get(letter));
         }
-        for (long id = backlog.ceiling(0); id >= 0; id = backlog.ceiling(id + 1)) {
-            long message = backlog.get(id);
+        backlog.ready().forEachPackedChunk(chunk -> checkRestored(chunk, PackedMessageChunk.lastId(chunk)));
+        backlog.forEachUnpacked(message -> {
             checkRestored(message);
             if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
                 consumers.incrementInFlight(consumers.ofNumber(QueueMessageBlock.secondStateWord(message)));
             }
-        }
+        });
     }
 
     private void checkRestored(long message) {
-        if (QueueMessageBlock.queueNumber(message) != number || QueueMessageBlock.id(message) >= nextId) {
+        checkRestored(message, QueueMessageBlock.id(message));
+    }
+
+    private void checkRestored(long messageOrChunk, long highestId) {
+        if (QueueMessageBlock.queueNumber(messageOrChunk) != number || highestId >= nextId) {
             throw new IllegalStateException("a message of an image contradicts its queue");
         }
     }

@@ -116,7 +116,7 @@ final class QueueAckExecutor {
         boolean deadLettersOnly = (flags & DEAD_LETTERS_ONLY) != 0;
         while (body.hasMore()) {
             currentId = body.getLong();
-            long message = deadLettersOnly ? queue.deadLetters.find(currentId) : queue.find(currentId);
+            long message = deadLettersOnly ? queue.deadLetters.find(currentId) : queue.findForChange(currentId);
             error = message == 0 ? ErrorCode.MESSAGE_NOT_FOUND : null;
             if (message != 0) {
                 removeMessage(queue, message, now);

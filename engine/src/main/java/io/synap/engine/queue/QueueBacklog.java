@@ -1,7 +1,9 @@
 package io.synap.engine.queue;
 
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
+import java.util.function.LongConsumer;
 
 /**
  * The messages of a queue except dead letters, indexed by id, state, deadline and ordering key. Messages are passed as
@@ -14,9 +16,13 @@ import io.synap.engine.index.PagedIndex;
  * <p>Each message has at most one timer: the end of its lease, or else the earlier of its delay and its time to live;
  * see {@link QueueMessageBlock#timerDeadline}. The two <em>state words</em> of a LEASED message hold its lease deadline and its
  * consumer. In a DELAYED or WAITING message, the first holds the earliest delivery time.
+ *
+ * <p>The id of a packed message is {@link PagedIndex#RESERVED} in the index by id. Its page therefore counts and saves
+ * it like any other message.
  */
-final class QueueBacklog implements QueueMemory.Reclaimable {
+final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwner {
     private final QueueMemory memory;
+    private final QueueMessageImageCodec imageCodec;
 
     /**
      * Performs the index inserts and removals, and charges their memory to the shard. An insert takes a two-part key
@@ -45,13 +51,17 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
      */
     int largestPayloadBytes;
 
+    /** An upper bound on the block length of the packed messages. */
+    private int largestPackedBytes;
+
     /** Whether a message has become READY since the last {@link #getAndClearBecameReady}. */
     private boolean becameReady;
 
-    QueueBacklog(QueueMemory memory, PagedIndex.BlockOwner blockOwner) {
+    QueueBacklog(QueueMemory memory, QueueMessageImageCodec imageCodec) {
         this.memory = memory;
+        this.imageCodec = imageCodec;
         byteCounter = new QueueByteCounter(memory.used);
-        messages = new PagedIndex(memory.nodes, memory.units, blockOwner);
+        messages = new PagedIndex(memory.nodes, memory.units, this);
         ready = new ReadyMessages(memory, byteCounter, messages);
         leases = new OrderedIndex(memory.nodes);
         timers = new OrderedIndex(memory.nodes);
@@ -81,9 +91,25 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         return ready;
     }
 
-    /** The message with this id; 0 if there is none. */
+    /** The message with this id; 0 if there is none. A packed message is copied to {@link QueueMemory#scratchMessage}. */
     long get(long id) {
-        return messages.get(id);
+        long message = messages.get(id);
+        if (message != PagedIndex.RESERVED) {
+            return message;
+        }
+        ready.copyPacked(id, memory.scratchMessage());
+        return memory.scratchMessage();
+    }
+
+    /** Like {@link #get}, but a packed message is unpacked. */
+    long getForChange(long id) {
+        long message = messages.get(id);
+        return message == PagedIndex.RESERVED ? ready.unpack(id) : message;
+    }
+
+    /** Visits the messages that are not packed, in id order. */
+    void forEachUnpacked(LongConsumer visitor) {
+        messages.forEachBlock(visitor);
     }
 
     /** Returns the lowest message id that is at least {@code id}, or -1. */
@@ -115,7 +141,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
 
     /** The message whose delay or time to live ends first; there must be one. */
     long firstTimerMessage() {
-        return messages.get(timers.firstMinor());
+        return getForChange(timers.firstMinor());
     }
 
     /** The oldest message that is not LEASED; 0 if there is none. */
@@ -153,6 +179,23 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         } else {
             enterState(message, QueueMessageState.WAITING, notBefore);
         }
+    }
+
+    /**
+     * Adds a packed copy of a {@linkplain PackedMessageChunk#isPackable packable} message. Returns false if the message
+     * needs a block instead.
+     */
+    boolean tryAddPacked(long message) {
+        if (!ready.tryAddPacked(message)) {
+            return false;
+        }
+        largestPackedBytes = Math.max(largestPackedBytes, QueueMessageBlock.length(message));
+        countBytes(message);
+        byteCounter.reserve(messages, QueueMessageBlock.id(message));
+        countsByState[QueueMessageState.READY.code()]++;
+        becameReady = true;
+        addTimer(message);
+        return true;
     }
 
     /** Makes an active message wait for an older one; false if it is LEASED or already waiting. */
@@ -257,11 +300,11 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         memory.messages.free(message);
     }
 
-    /** Relocates a block for defragmentation, and returns false if it is not a message of this backlog. */
+    /** Relocates a block for defragmentation, and returns false if it is not a message or chunk of this backlog. */
     boolean tryRelocate(long block) {
         long id = QueueMessageBlock.id(block);
         if (messages.get(id) != block) {
-            return false;
+            return ready.tryRelocateChunk(block);
         }
         long moved = QueueMessageBlockFactory.copyOf(memory, block);
         messages.updateAddress(id, moved);
@@ -317,20 +360,21 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         return copy;
     }
 
-    /** Stores a message from a shard image. {@link #finishRestore} indexes it. */
-    void restore(long message) {
-        if (messages.get(QueueMessageBlock.id(message)) != 0) {
+    /** Stores a copy of the message in a shard image item. {@link #finishRestore} indexes it, unless it is packed. */
+    void restore(long source) {
+        if (messages.get(QueueMessageBlock.id(source)) != 0) {
             throw new IllegalStateException("a message occurs twice");
         }
-        store(message);
+        if (size() < memory.packedDepthMin || !PackedMessageChunk.isPackable(source) || !tryAddPacked(source)) {
+            store(QueueMessageImageCodec.restore(memory, source));
+        }
     }
 
     /** Puts all messages of an image into their indexes. */
     void finishRestore() {
-        for (long id = messages.ceiling(0); id >= 0; id = messages.ceiling(id + 1)) {
-            long message = messages.get(id);
+        forEachUnpacked(message -> {
             if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
-                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(message), id, 0);
+                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(message), QueueMessageBlock.id(message), 0);
             }
             QueueMessageState state = QueueMessageBlock.state(message);
             if (state == QueueMessageState.LEASED) {
@@ -338,8 +382,31 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
             } else {
                 enterState(message, state, QueueMessageBlock.firstStateWord(message));
             }
-        }
+        });
+        ready.finishRestore();
         becameReady = false;
+    }
+
+    @Override
+    public long imageBytes(long block) {
+        return block == PagedIndex.RESERVED ? imageCodec.itemBytes(largestPackedBytes) : imageCodec.imageBytes(block);
+    }
+
+    @Override
+    public long pageBytes() {
+        return 0;
+    }
+
+    @Override
+    public void write(PagedIndex.Page page, ShardImageBuffer target) {
+        for (int slot = 0; slot < PagedIndex.PAGE_SLOTS; slot++) {
+            long message = page.block(slot);
+            if (message == PagedIndex.RESERVED) {
+                imageCodec.writePacked(ready, page.number(slot), target);
+            } else if (message != 0) {
+                imageCodec.write(message, target);
+            }
+        }
     }
 
     long usedBytes() {
@@ -362,7 +429,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         more |= heldBack.removeFirst(limit);
         long id = messages.ceiling(0);
         for (int i = 0; i < limit && id >= 0; i++) {
-            memory.free(messages.get(id));
+            long message = messages.get(id);
+            if (message != PagedIndex.RESERVED) {
+                memory.free(message);
+            }
             messages.remove(id);
             id = messages.ceiling(id + 1);
         }
@@ -370,8 +440,13 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     private void store(long message) {
-        largestPayloadBytes = Math.max(size() == 0 ? 0 : largestPayloadBytes, QueueMessageBlock.payloadLength(message));
+        countBytes(message);
         byteCounter.put(messages, QueueMessageBlock.id(message), message);
+    }
+
+    /** Must be called before the message is added to the index by id. */
+    private void countBytes(long message) {
+        largestPayloadBytes = Math.max(size() == 0 ? 0 : largestPayloadBytes, QueueMessageBlock.payloadLength(message));
         long size = QueueMessageBlock.bytes(message);
         bytes += size;
         byteCounter.add(size);
@@ -401,6 +476,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
             QueueMessageBlock.setSecondStateWord(message, 0);
             byteCounter.insert(heldBack, QueueMessageBlock.id(message), 0, 0);
         }
+        addTimer(message);
+    }
+
+    private void addTimer(long message) {
         long timer = QueueMessageBlock.timerDeadline(message);
         if (timer != Long.MAX_VALUE) {
             byteCounter.insert(timers, timer, QueueMessageBlock.id(message), 0);

@@ -51,6 +51,12 @@ final class QueueByteCounter {
         addPages(index.pageCount() - pages);
     }
 
+    void reserve(PagedIndex index, long number) {
+        int pages = index.pageCount();
+        index.reserve(number);
+        addPages(index.pageCount() - pages);
+    }
+
     void remove(PagedIndex index, long number) {
         int pages = index.pageCount();
         index.remove(number);

@@ -6,6 +6,7 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.memory.NativeBuffer;
 import java.util.ArrayDeque;
 
 /** The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock. */
@@ -24,7 +25,10 @@ final class QueueMemory {
     private static final int FREED_PER_SLICE = 1024;
     private static final int CHUNKS_FREED_PER_SLICE = 64;
 
-    /** Contains only messages, so that it can be defragmented. */
+    /** A chunk that is being filled is small beside this many messages. */
+    private static final int PACKED_DEPTH_MIN = 1024;
+
+    /** Contains only messages and chunks of packed messages, so that it can be defragmented. */
     final SlabAllocator messages;
 
     /** Contains nodes of indexes, pages of addresses, and deduplication ids. */
@@ -38,6 +42,10 @@ final class QueueMemory {
     /** Receives the result of a seek in any index of the shard's queues, and is read at once. */
     final OrderedIndex.Item indexItem = new OrderedIndex.Item();
 
+    /** A message is packed if this many are ahead of it. Tests change it, because it does not affect the state. */
+    long packedDepthMin = PACKED_DEPTH_MIN;
+
+    private final NativeBuffer scratch = new NativeBuffer(PackedMessageChunk.MESSAGE_BYTES_MAX);
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
     QueueMemory(DataTypeStore.ShardResources parts) {
@@ -46,6 +54,11 @@ final class QueueMemory {
         largePayloads = new LargeValueAllocator(parts.pool());
         units = parts.units();
         hashSeed = parts.hashSeed();
+    }
+
+    /** The space for the block of one packed message, while it is published or read. */
+    long scratchMessage() {
+        return scratch.address();
     }
 
     /** Frees a message's block, and its payload unless a reader still uses it. */

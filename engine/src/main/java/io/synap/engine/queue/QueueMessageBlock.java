@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A message in one block. Stateless flyweight over the message's address, which is valid only under the shard's lock
- * and until the shard's next change.
+ * and until the shard's next change. A deep queue stores most messages in a {@link PackedMessageChunk} instead, and
+ * creates their blocks on demand.
  *
  * <pre>
  *  0  u48  the lower bits of the id
@@ -250,12 +251,16 @@ public final class QueueMessageBlock {
         return (int) (RawMemory.getLong(message) >>> 48);
     }
 
+    static int flags(long message) {
+        return RawMemory.getUnsignedByte(message + FLAGS_OFFSET);
+    }
+
     static boolean hasFlag(long message, int flag) {
         return (RawMemory.getByte(message + FLAGS_OFFSET) & flag) != 0;
     }
 
     static void setFlag(long message, int flag, boolean on) {
-        int flags = RawMemory.getUnsignedByte(message + FLAGS_OFFSET);
+        int flags = flags(message);
         RawMemory.putByte(message + FLAGS_OFFSET, (byte) (on ? flags | flag : flags & ~flag));
     }
 
@@ -299,6 +304,10 @@ public final class QueueMessageBlock {
 
     static void resetDeliveryCount(long message) {
         RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) 0);
+    }
+
+    static void setPayloadLength(long message, int length) {
+        RawMemory.putInt(message + PAYLOAD_LENGTH_OFFSET, length);
     }
 
     static void setTtlDeadline(long message, long deadline) {
@@ -352,7 +361,7 @@ public final class QueueMessageBlock {
         };
     }
 
-    /** Writes the header without the optional sections and the payload; the state is DELAYED. */
+    /** Writes the header without the optional sections and the payload; the state is READY. */
     static void putHeader(
             long message,
             long id,
@@ -373,10 +382,10 @@ public final class QueueMessageBlock {
     }
 
     /**
-     * Packs header bytes 24 to 27 for {@link #putHeader}: a delivery count of 0, the state DELAYED with the priority,
+     * Packs header bytes 24 to 27 for {@link #putHeader}: a delivery count of 0, the state READY with the priority,
      * and the flags.
      */
     static int priorityAndFlags(int priority, int flags) {
-        return (QueueMessageState.DELAYED.code() | priority << 4) << 16 | flags << 24;
+        return (QueueMessageState.READY.code() | priority << 4) << 16 | flags << 24;
     }
 }

@@ -13,15 +13,22 @@ import io.synap.protocol.memory.RawMemory;
 final class QueueMessageBlockFactory {
     private QueueMessageBlockFactory() {}
 
-    /** A block for a message that is about to be published; its state is not set yet. */
+    /** A block for a message that is about to be published. */
     static long create(QueueMemory memory, IncomingQueueMessage newMessage, Queue queue, long id, long now) {
+        long message = memory.messages.allocate(newMessage.blockBytes(queue));
+        write(memory, newMessage, queue, id, now, message);
+        return message;
+    }
+
+    /** Like {@link #create}, but writes the block to this address. */
+    static void write(
+            QueueMemory memory, IncomingQueueMessage newMessage, Queue queue, long id, long now, long message) {
         boolean large = newMessage.isLarge();
         long ttl = newMessage.ttlMillis(queue);
         int flags = (ttl > 0 ? QueueMessageBlock.HAS_TTL : 0)
                 | (newMessage.orderingKeyLength > 0 ? QueueMessageBlock.HAS_ORDERING_KEY : 0)
                 | (newMessage.headersLength > 0 ? QueueMessageBlock.HAS_HEADERS : 0)
                 | (large ? QueueMessageBlock.LARGE : 0);
-        long message = memory.messages.allocate(newMessage.blockBytes(queue));
         QueueMessageBlock.putHeader(
                 message,
                 id,
@@ -50,7 +57,6 @@ final class QueueMessageBlockFactory {
         } else {
             RawMemory.copy(newMessage.payload, writeAddress, newMessage.payloadLength);
         }
-        return message;
     }
 
     static long allocateLargePayload(QueueMemory memory, long payload, int length) {

@@ -25,7 +25,12 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
 
     @Override
     public long imageBytes(long message) {
-        return ShardImageBuffer.itemBytes(0, queueName.length, QueueMessageBlock.length(message));
+        return itemBytes(QueueMessageBlock.length(message));
+    }
+
+    /** The size of the item for a block of this length. */
+    long itemBytes(int blockLength) {
+        return ShardImageBuffer.itemBytes(0, queueName.length, blockLength);
     }
 
     @Override
@@ -43,11 +48,17 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         }
     }
 
-    private void write(long message, ShardImageBuffer target) {
-        boolean large = QueueMessageBlock.isLarge(message);
-        int length = QueueMessageBlock.length(message) - (large ? 8 : 0);
+    /** Writes a packed message, whose item is the same as that of its block. */
+    void writePacked(ReadyMessages ready, long id, ShardImageBuffer target) {
+        long copy = beginItem(id, target);
+        ready.copyPacked(id, copy);
+        target.end(copy + QueueMessageBlock.length(copy));
+    }
+
+    /** Returns the address for the block. */
+    private long beginItem(long id, ShardImageBuffer target) {
         long at = target.begin(
-                QueueMessageBlock.id(message),
+                id,
                 OperationType.QUEUE_MESSAGE_IMAGE,
                 /* flags= */ 0,
                 queueName.length,
@@ -55,7 +66,13 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
                 /* deadline= */ 0,
                 /* argument= */ 0);
         RawMemory.copy(queueName, 0, at, queueName.length);
-        long copy = at + queueName.length;
+        return at + queueName.length;
+    }
+
+    void write(long message, ShardImageBuffer target) {
+        boolean large = QueueMessageBlock.isLarge(message);
+        int length = QueueMessageBlock.length(message) - (large ? 8 : 0);
+        long copy = beginItem(QueueMessageBlock.id(message), target);
         RawMemory.copy(message, copy, length);
         if (QueueMessageBlock.state(message) == QueueMessageState.READY
                 && !QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
@@ -72,15 +89,22 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         }
     }
 
-    /** Creates a message from an item. */
-    static long restore(QueueMemory memory, long item) {
+    /** Checks an item, and returns the address of the message in it. */
+    static long checkedMessage(long item) {
         long source = EncodedOperation.valueAddress(item);
         int length = EncodedOperation.valueLength(item);
         int head = headLength(source, length);
         int payloadLength = QueueMessageBlock.payloadLength(source);
         check(payloadLength == length - head);
+        check(QueueMessageBlock.isLarge(source) == payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX);
+        return source;
+    }
+
+    /** Creates a block from the result of {@link #checkedMessage}. */
+    static long restore(QueueMemory memory, long source) {
+        int head = (int) (QueueMessageBlock.payload(source) - source);
+        int payloadLength = QueueMessageBlock.payloadLength(source);
         boolean large = QueueMessageBlock.isLarge(source);
-        check(large == payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX);
         long message = memory.messages.allocate(head + (large ? 8 : payloadLength));
         RawMemory.copy(source, message, head);
         if (large) {

@@ -134,10 +134,22 @@ final class QueuePublishExecutor {
         if (newMessage.dedupIdLength > 0 && window > 0) {
             queue.ownDedup().add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
         }
-        long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
-        queue.backlog.add(message, newMessage.delayMillis == 0 ? 0 : now + newMessage.delayMillis, now);
+        if (!tryAddPacked(queue, id, now)) {
+            long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
+            queue.backlog.add(message, newMessage.delayMillis == 0 ? 0 : now + newMessage.delayMillis, now);
+        }
         queue.increment(QueueCounter.PUBLISHED, 1);
         return id;
+    }
+
+    /** Packs the current message if many others will be delivered before it. */
+    private boolean tryAddPacked(Queue queue, long id, long now) {
+        QueueMemory memory = queue.memory;
+        if (queue.readyCount(newMessage.priority(queue)) < memory.packedDepthMin || !newMessage.isPackable(queue)) {
+            return false;
+        }
+        QueueMessageBlockFactory.write(memory, newMessage, queue, id, now, memory.scratchMessage());
+        return queue.backlog.tryAddPacked(memory.scratchMessage());
     }
 
     /**

@@ -4,6 +4,8 @@ import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 import io.synap.protocol.oplog.Incarnations;
 import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each priority has an intrusive linked list in id order. A message is linked at either end if its id fits there.
  * Requeued messages that belong in the middle, and messages requeued at the tail, go to a separate out-of-order index.
- * The delivery order does not depend on which structure holds a message.
+ * A deep queue also has a {@link PackedMessageList}, whose messages are unpacked when they are the first of their
+ * priority, or are about to change. The delivery order does not depend on which structure holds a message.
  *
  * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message point to the
  * previous and next message. After a requeue at the tail, they hold the id that the message follows and its requeue
@@ -27,6 +30,10 @@ final class ReadyMessages {
         long tail;
         long count;
         long outOfOrderCount;
+
+        /** Null instead of an empty list. */
+        @Nullable
+        PackedMessageList packed;
     }
 
     private final QueueMemory memory;
@@ -91,6 +98,10 @@ final class ReadyMessages {
 
     private long firstOfPriority(int priority) {
         Level level = level(priority);
+        PackedMessageList packed = level.packed;
+        if (packed != null && (level.head == 0 || packed.firstId() < QueueMessageBlock.id(level.head))) {
+            placeUnpacked(packed.takeFirst(), packed, level);
+        }
         long head = level.head;
         if (level.outOfOrderCount == 0) {
             return head;
@@ -106,19 +117,95 @@ final class ReadyMessages {
     }
 
     void add(long message) {
-        place(message, countAdded(QueueMessageBlock.priority(message)));
+        int priority = QueueMessageBlock.priority(message);
+        Level level = getOrCreateLevel(priority);
+        place(message, level);
+        countAdded(priority, level);
     }
 
-    /** Counts one more message, and returns its level. */
-    private Level countAdded(int priority) {
+    /** Adds a packed copy of a message; false if {@link PackedMessageList#tryAdd} refuses it. */
+    boolean tryAddPacked(long message) {
+        int priority = QueueMessageBlock.priority(message);
+        Level level = getOrCreateLevel(priority);
+        if (level.packed == null) {
+            level.packed = new PackedMessageList(memory);
+        }
+        if (!level.packed.tryAdd(message)) {
+            return false;
+        }
+        countAdded(priority, level);
+        return true;
+    }
+
+    /** Writes the block of a packed message to the target. The message stays packed. */
+    void copyPacked(long id, long target) {
+        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+            PackedMessageList packed = level(Integer.numberOfTrailingZeros(bits)).packed;
+            if (packed != null && packed.tryCopy(id, target)) {
+                return;
+            }
+        }
+        throw new IllegalStateException("a packed message is missing");
+    }
+
+    /** Moves a packed message into a block of its own, and returns that. */
+    long unpack(long id) {
+        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+            Level level = level(Integer.numberOfTrailingZeros(bits));
+            PackedMessageList packed = level.packed;
+            long message = packed == null ? 0 : packed.take(id);
+            if (packed != null && message != 0) {
+                placeUnpacked(message, packed, level);
+                return message;
+            }
+        }
+        throw new IllegalStateException("a packed message is missing");
+    }
+
+    /** The content of the message's index page stays the same, so open snapshots need no copy of it. */
+    private void placeUnpacked(long message, PackedMessageList source, Level level) {
+        messages.updateAddress(QueueMessageBlock.id(message), message);
+        place(message, level);
+        if (source.isEmpty()) {
+            level.packed = null;
+        }
+    }
+
+    /** Relocates a block for defragmentation, and returns false if it is not a chunk of these packed messages. */
+    boolean tryRelocateChunk(long block) {
+        Level level = levels[QueueMessageBlock.priority(block)];
+        return level != null && level.packed != null && level.packed.tryRelocate(block);
+    }
+
+    void forEachPackedChunk(LongConsumer visitor) {
+        forEachPackedList(packed -> packed.forEachChunk(visitor));
+    }
+
+    /** Gives back the space that was allocated for further packed messages of a shard image. */
+    void finishRestore() {
+        forEachPackedList(PackedMessageList::closeOpenChunk);
+    }
+
+    private void forEachPackedList(Consumer<PackedMessageList> action) {
+        for (Level level : levels) {
+            if (level != null && level.packed != null) {
+                action.accept(level.packed);
+            }
+        }
+    }
+
+    private void countAdded(int priority, Level level) {
+        level.count++;
+        priorityMask |= 1 << priority;
+        size++;
+    }
+
+    private Level getOrCreateLevel(int priority) {
         Level level = levels[priority];
         if (level == null) {
             level = new Level();
             levels[priority] = level;
         }
-        level.count++;
-        priorityMask |= 1 << priority;
-        size++;
         return level;
     }
 
@@ -198,6 +285,9 @@ final class ReadyMessages {
     /** Frees at most this many items of each index; false if nothing is left. */
     boolean free(int limit) {
         boolean more = outOfOrder.removeFirst(limit);
+        for (Level level : levels) {
+            more |= level != null && level.packed != null && level.packed.free(limit);
+        }
         return requeuedAtTail.removeFirst(limit) || more;
     }
 

@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  * Lease expiry, delays, TTLs and redrives run in {@link #fireDueTimers}. All changes depend only on the operations and their
  * time, so replay gives the same state.
  *
- * <p>Each message is one off-heap block. {@link QueueBacklog} holds a queue's live messages and {@link DeadLetterStore}
- * its dead letters. Both keep the blocks in numbered pages, and an open shard image (a snapshot) saves a page before it
- * changes. All other indexes (ready lists, timers, leases, ordering key chains) are derived from the messages, and are
- * rebuilt on restore.
+ * <p>Each message is one off-heap block, unless it waits in a {@link PackedMessageList}. {@link QueueBacklog} holds a
+ * queue's live messages and {@link DeadLetterStore} its dead letters. Both keep the messages in numbered pages, and an
+ * open shard image (a snapshot) saves a page before it changes. All other indexes (ready lists, timers, leases, ordering
+ * key chains) are derived from the messages, and are rebuilt on restore.
  *
  * <p>Deleting or purging a queue detaches its data, which {@link #reclaimMemory} frees incrementally. An invalid
  * request is rejected through the outcome. An exception means a corrupt operation, image or state.
@@ -359,11 +359,11 @@ public final class ShardQueueStore implements DataTypeStore {
                         "a queue has no valid number");
             }
             case OperationType.QUEUE_MESSAGE_IMAGE -> {
-                long message = QueueMessageImageCodec.restore(memory, item);
-                if (QueueMessageBlock.state(message) == QueueMessageState.DEAD) {
-                    queue.ownDeadLetters().restore(message);
+                long source = QueueMessageImageCodec.checkedMessage(item);
+                if (QueueMessageBlock.state(source) == QueueMessageState.DEAD) {
+                    queue.ownDeadLetters().restore(QueueMessageImageCodec.restore(memory, source));
                 } else {
-                    queue.backlog.restore(message);
+                    queue.backlog.restore(source);
                 }
             }
             case OperationType.QUEUE_DEDUP_IMAGE ->
@@ -395,6 +395,11 @@ public final class ShardQueueStore implements DataTypeStore {
     @Override
     public long usedBytes() {
         return memory.used.get();
+    }
+
+    /** Sets {@link QueueMemory#packedDepthMin}. */
+    void setPackedDepthMin(long depth) {
+        memory.packedDepthMin = depth;
     }
 
     /** The physical bytes of blocks. */

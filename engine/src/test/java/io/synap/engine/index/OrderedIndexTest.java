@@ -87,6 +87,11 @@ final class OrderedIndexTest {
             assertThat(new Item(found.major, found.minor)).isEqualTo(expected);
             assertThat(found.payload).isEqualTo(model.get(expected));
         }
+        Item floor = model.floorKey(probe);
+        assertThat(index.seekFloor(probe.deadline(), probe.sequence(), found)).isEqualTo(floor != null);
+        if (floor != null) {
+            assertThat(new Item(found.major, found.minor)).isEqualTo(floor);
+        }
     }
 
     private void assertFirst(SortedMap<Item, Long> model) {

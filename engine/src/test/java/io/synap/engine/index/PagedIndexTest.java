@@ -9,6 +9,7 @@ import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.testoutput.TestEffort;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,8 +64,14 @@ final class PagedIndexTest {
             TreeMap<Long, Long> model = new TreeMap<>();
             for (int i = 0; i < TestEffort.of(25_000, 100_000); i++) {
                 long number = random.nextInt(100) < 70 ? i + random.nextInt(300) : random.nextInt(spread);
-                if (model.remove(number) != null) {
+                if (index.get(number) == PagedIndex.RESERVED && random.nextBoolean()) {
+                    model.put(number, number + 1);
+                    index.updateAddress(number, number + 1);
+                } else if (model.remove(number) != null) {
                     index.remove(number);
+                } else if (random.nextInt(100) < 20) {
+                    model.put(number, PagedIndex.RESERVED);
+                    index.reserve(number);
                 } else if (random.nextInt(100) < 80) {
                     long block = random.nextLong(1, Long.MAX_VALUE);
                     model.put(number, block);
@@ -77,12 +84,32 @@ final class PagedIndexTest {
                 }
                 assertSame(model, random.nextInt(i + spread));
             }
+            List<Long> blocks = new ArrayList<>();
+            index.forEachBlock(blocks::add);
+            assertThat(blocks)
+                    .isEqualTo(model.values().stream().filter(block -> block != PagedIndex.RESERVED).toList());
             for (Long number : List.copyOf(model.keySet())) {
                 index.remove(number);
             }
             assertThat(index.size()).isZero();
             assertThat(index.ceiling(0)).isEqualTo(-1);
             assertThat(slab.pageBytes()).isZero();
+        }
+    }
+
+    @Test
+    void windowOfASinglePageKeepsItsBlocksWhenItMovesInEitherDirection() {
+        SplittableRandom random = RandomTestSeed.random();
+        TreeMap<Long, Long> model = new TreeMap<>();
+        for (int i = 0; i < 20_000; i++) {
+            long number = Math.floorMod(i / 16 + random.nextInt(-12, 12), PagedIndex.PAGE_SLOTS);
+            if (!model.isEmpty() && random.nextInt(5) < 3) {
+                index.remove((random.nextBoolean() ? model.pollFirstEntry() : model.pollLastEntry()).getKey());
+            } else if (model.putIfAbsent(number, i + 1L) == null) {
+                index.put(number, i + 1L);
+            }
+            model.keySet().forEach(each -> assertSame(model, each));
+            assertSame(model, number);
         }
     }
 

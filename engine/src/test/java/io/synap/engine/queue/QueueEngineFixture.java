@@ -300,7 +300,11 @@ final class QueueEngineFixture implements AutoCloseable {
     void restore(List<byte[]> items, SplittableRandom random, long sequence, long time) {
         List<byte[]> shuffled = new ArrayList<>(items);
         Collections.shuffle(shuffled, new java.util.Random(random.nextLong()));
-        for (byte[] item : shuffled) {
+        restoreInOrder(shuffled, sequence, time);
+    }
+
+    void restoreInOrder(List<byte[]> items, long sequence, long time) {
+        for (byte[] item : items) {
             try (Arena arena = Arena.ofConfined()) {
                 long address = arena.allocate(item.length).address();
                 RawMemory.copy(item, 0, address, item.length);

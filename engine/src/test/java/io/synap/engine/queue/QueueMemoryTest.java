@@ -3,16 +3,22 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
+import io.synap.engine.index.PagedIndex;
 import io.synap.engine.memory.LargeValueHandle;
+import io.synap.engine.memory.PagePool;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueOperation.Receipt;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -63,11 +71,91 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void messageWith100BytePayloadUsesAtMost160Bytes() {
+    void messageWith100BytePayloadUses110BytesAndCounts152() {
         publish(200_000, PAYLOAD);
-        assertThat(store.shard.queues().slabBytes() / 200_000.0).isLessThan(160);
+        assertThat(store.shard.queues().slabBytes() / 200_000.0).isLessThan(112);
         double accounted = (store.shard.usedBytes() - usedByEmptyQueue) / 200_000.0;
-        assertThat(accounted).isBetween(144.0, 160.0);
+        assertThat(accounted).isBetween(152.0, 152.5);
+    }
+
+    @Test
+    void restoredMessagesArePackedInAnyOrderOfThePages() throws IOException {
+        publish(100_000, PAYLOAD);
+        // An item starts with the message's id, or with the queue's number.
+        List<List<byte[]>> pages = new ArrayList<>(store.image().stream()
+                .collect(Collectors.groupingBy(item ->
+                        ByteBuffer.wrap(item).order(ByteOrder.LITTLE_ENDIAN).getLong() / PagedIndex.PAGE_SLOTS))
+                .values());
+        Collections.shuffle(pages, RandomTestSeed.random());
+        try (QueueEngineFixture copy = new QueueEngineFixture()) {
+            copy.restoreInOrder(
+                    pages.stream().flatMap(List::stream).toList(), store.shard.sequence(), store.shard.time());
+            assertThat(copy.shard.digest()).isEqualTo(store.shard.digest());
+            assertThat(copy.shard.queues().slabBytes() / 100_000.0).isLessThan(122);
+        }
+    }
+
+    @Test
+    void queueWithOneMessageUsesAboutOneKilobyte() throws IllegalAccessException {
+        int queues = 2_000;
+        for (int i = 0; i < queues; i++) {
+            Bytes name = Bytes.utf8("{q}" + i);
+            store.apply(new QueueOperation.Configure(
+                    name, ConfigureMode.CREATE, Map.of(QueueSetting.MAX_DEPTH, 1_000L + i % 2)));
+            store.apply(new QueueOperation.Publish(name, List.of(QueueEngineFixture.message(PAYLOAD))));
+        }
+        QueueHeapSize heap = new QueueHeapSize();
+        long heapBytes = 0;
+        for (Queue queue : store.shard.queues().queuesAfter(null)) {
+            heapBytes += heap.add(queue);
+        }
+        assertThat(heapBytes / queues).isBetween(500L, 850L);
+        assertThat(store.shard.queues().slabBytes() / queues).isLessThan(300);
+        // The logical size has 2,048 bytes of metadata, the name, a whole index page and the block.
+        assertThat((store.shard.usedBytes() - usedByEmptyQueue) / queues).isEqualTo(4_374);
+    }
+
+    @Test
+    void drainedQueueGivesBackItsHeapAndNativeMemory() throws IllegalAccessException {
+        publish(200_000, PAYLOAD);
+        while (store.queue().depth() > 1) {
+            store.receive("c", (int) Math.min(1_000, store.queue().depth() - 1), 0, true);
+        }
+        store.tidy();
+        // The last message keeps one page for messages, and one for index nodes.
+        assertThat(store.shard.queues().slabBytes()).isEqualTo(2 * PagePool.PAGE_BYTES);
+        assertThat(new QueueHeapSize().add(store.queue())).isLessThan(2_500);
+    }
+
+    @Test
+    void removingScatteredMessagesFromADeepQueueFreesTheirMemory() {
+        publish(100_000, PAYLOAD);
+        long full = store.shard.queues().slabBytes();
+        List<Long> removed =
+                LongStream.rangeClosed(1, 100_000).filter(id -> id % 20 != 0).boxed().toList();
+        store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, removed));
+        store.tidy();
+        assertThat(store.shard.queues().slabBytes()).isLessThan(full / 6);
+        assertThat(store.receiveIds("c", 100_000)).hasSize(5_000).isSorted().allMatch(id -> id % 20 == 0);
+    }
+
+    @Test
+    void defragmentationMovesPackedMessagesOutOfPagesThatOtherQueuesHaveLeft() {
+        List<Bytes> others = List.of(Bytes.utf8("{q}a"), Bytes.utf8("{q}b"), Bytes.utf8("{q}c"));
+        others.forEach(name -> store.apply(new QueueOperation.Configure(name, ConfigureMode.CREATE, Map.of())));
+        var batch = Collections.nCopies(100, QueueEngineFixture.message(PAYLOAD));
+        for (int i = 0; i < 300; i++) {
+            publish(100, PAYLOAD);
+            others.forEach(name -> store.apply(new QueueOperation.Publish(name, batch)));
+        }
+        long full = store.shard.queues().slabBytes();
+        others.forEach(name -> store.apply(new QueueOperation.Delete(name)));
+        long digest = store.shard.digest();
+        store.tidy();
+        assertThat(store.shard.queues().slabBytes()).isLessThan(full * 2 / 5);
+        assertThat(store.shard.digest()).isEqualTo(digest);
+        publish(100, PAYLOAD);
+        assertThat(store.receiveIds("c", 100_000)).hasSize(30_100).isSorted();
     }
 
     @Test
@@ -191,6 +279,23 @@ final class QueueMemoryTest {
         store.now += 1_000;
         store.advance();
         assertThat(store.queue().consumersInFlight()).isZero();
+    }
+
+    @Test
+    void queuesThatShareEmptyPartsAndSettingsDoNotAffectEachOther() {
+        Bytes other = Bytes.utf8("{q}other");
+        store.apply(new QueueOperation.Configure(other, ConfigureMode.CREATE, Map.of()));
+        store.configure(QueueSetting.PREFETCH, 7);
+        store.publish(new MessageBuilder("dies").dedup("d").build());
+        store.publish("leased");
+        store.reject(store.receive("c", 2).getFirst().receipt(), "");
+        var sameDedupId = new MessageBuilder("m").dedup("d").build();
+        assertThat(store.apply(new QueueOperation.Publish(other, List.of(sameDedupId))).itemNumber(0))
+                .isEqualTo(1);
+        Queue queue = store.shard.queues().queuesAfter(store.queue().name()).iterator().next();
+        assertThat(queue.setting(QueueSetting.PREFETCH)).isZero();
+        assertThat(queue.count(QueueMessageState.DEAD)).isZero();
+        assertThat(queue.consumersInFlight()).isZero();
     }
 
     private void publish(int messages, String payload) {

@@ -25,6 +25,9 @@ final class QueueModelTest {
             RandomQueueOperations history = new RandomQueueOperations(random, false);
             QueueReferenceModel model = new QueueReferenceModel();
             try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong())) {
+                if (round % 3 != 0) {
+                    store.shard.queues().setPackedDepthMin(round % 3 - 1);
+                }
                 for (int i = 0; i < 4_000; i++) {
                     Operation operation = history.next();
                     String context =

@@ -27,12 +27,19 @@ final class RandomQueueOperations {
     private final boolean withRedrives;
     private final List<Receipt> known = new ArrayList<>();
     private long published;
+    private boolean hasLargeBatches;
 
     long now = 1_000_000;
 
     RandomQueueOperations(SplittableRandom random, boolean withRedrives) {
         this.random = random;
         this.withRedrives = withRedrives;
+    }
+
+    /** Makes some batches large, so that the queue becomes deep. */
+    RandomQueueOperations withLargeBatches() {
+        hasLargeBatches = true;
+        return this;
     }
 
     /** Adds delivered messages. */
@@ -57,7 +64,7 @@ final class RandomQueueOperations {
             return new QueueOperation.Receive(
                     queue,
                     Bytes.utf8("c" + random.nextInt(4)),
-                    random.nextInt(1, 8),
+                    batchSize(8),
                     random.nextInt(3) == 0 ? random.nextInt(50, 400) : 0,
                     random.nextInt(12) == 0);
         }
@@ -126,6 +133,10 @@ final class RandomQueueOperations {
         return new QueueOperation.Delete(QueueEngineFixture.name());
     }
 
+    private int batchSize(int usualBound) {
+        return random.nextInt(1, hasLargeBatches && random.nextInt(10) == 0 ? 100 * usualBound : usualBound);
+    }
+
     /** Often returns 0. */
     private long upTo(int choices, int size) {
         return (long) random.nextInt(choices) * random.nextInt(size);
@@ -153,7 +164,7 @@ final class RandomQueueOperations {
 
     private List<Message> messages() {
         List<Message> messages = new ArrayList<>();
-        for (int i = random.nextInt(1, 6); i > 0; i--) {
+        for (int i = batchSize(6); i > 0; i--) {
             messages.add(message());
             published++;
         }
@@ -214,7 +225,7 @@ final class RandomQueueOperations {
 
     private List<Long> ids() {
         List<Long> ids = new ArrayList<>();
-        for (int i = random.nextInt(1, 8); i > 0; i--) {
+        for (int i = batchSize(8); i > 0; i--) {
             ids.add(random.nextLong(published + 2));
         }
         return ids;
