@@ -33,8 +33,8 @@ import java.util.Arrays;
  * <p>As a copy-on-write unit of a shard image, this object covers only the queue's metadata. Messages are saved page by
  * page.
  *
- * <p>The consumers, deduplication ids and dead letters are {@link SharedQueueParts} until the queue has some. Add to
- * them only through {@link #ownConsumers}, {@link #ownDedup} and {@link #ownDeadLetters}.
+ * <p>The consumers, deduplication ids, dead letters and redrives are {@link SharedQueueParts} until the queue has some.
+ * Add to them only through {@link #ownConsumers} and the methods beside it.
  */
 @SuppressWarnings("ReferenceEquality") // Identity tells a shared empty part from the queue's own.
 public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
@@ -87,7 +87,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** The total number of messages that were requeued at the tail. */
     long tailRequeueCount;
 
-    final QueueRedriveRegistry redrives = new QueueRedriveRegistry();
+    QueueRedriveRegistry redrives;
 
     /**
      * Whether the restored snapshot recorded which deduplication ids belong to purged messages. Older snapshot formats
@@ -106,6 +106,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         imageCodec = new QueueMessageImageCodec(name, memory);
         consumers = shared.noConsumers;
         dedup = shared.noDedupIds;
+        redrives = shared.noRedrives;
         backlog = new QueueBacklog(memory, imageCodec);
         deadLetters = shared.noDeadLetters;
         memory.used.add(metadataBytes());
@@ -147,6 +148,13 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             dedup = new DeduplicationIndex(memory, name);
         }
         return dedup;
+    }
+
+    QueueRedriveRegistry ownRedrives() {
+        if (redrives == shared.noRedrives) {
+            redrives = new QueueRedriveRegistry();
+        }
+        return redrives;
     }
 
     DeadLetterStore ownDeadLetters() {

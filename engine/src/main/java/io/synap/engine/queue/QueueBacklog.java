@@ -35,11 +35,11 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     /** The leases of LEASED messages, keyed by (deadline, message id). */
     private OrderedIndex leases;
     /** The delay and TTL timers, keyed by (deadline, message id). */
-    private final OrderedIndex timers;
+    private OrderedIndex timers;
     /** The messages with an ordering key, keyed by ({@link QueueMessageBlock#orderingKeyHash}, message id). */
-    private final OrderedIndex chains;
+    private OrderedIndex chains;
     /** The DELAYED and WAITING messages, keyed by (message id, 0). */
-    private final OrderedIndex heldBack;
+    private OrderedIndex heldBack;
 
     private final long[] countsByState = new long[QueueMessageState.COUNT];
     private long bytes;
@@ -63,10 +63,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         byteCounter = new QueueByteCounter(memory.used);
         messages = new PagedIndex(memory.nodes, memory.units, this);
         ready = new ReadyMessages(memory, byteCounter, messages);
-        leases = new OrderedIndex(memory.nodes);
-        timers = new OrderedIndex(memory.nodes);
-        chains = new OrderedIndex(memory.nodes);
-        heldBack = new OrderedIndex(memory.nodes);
+        leases = memory.emptyIndex;
+        timers = memory.emptyIndex;
+        chains = memory.emptyIndex;
+        heldBack = memory.emptyIndex;
     }
 
     long size() {
@@ -173,7 +173,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         long id = QueueMessageBlock.id(message);
         long chain = QueueMessageBlock.orderingKeyHash(message);
         long headId = chainHeadId(chain);
-        byteCounter.insert(chains, chain, id, 0);
+        addToChain(chain, id);
         if (headId == 0 || (id < headId && tryDemoteToWaiting(messages.get(headId)))) {
             activate(message, notBefore, now);
         } else {
@@ -226,6 +226,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     private void enterLease(long message, long deadline) {
         QueueMessageBlock.setState(message, QueueMessageState.LEASED);
         QueueMessageBlock.setFirstStateWord(message, deadline);
+        leases = memory.ownIndex(leases);
         byteCounter.insert(leases, deadline, QueueMessageBlock.id(message), 0);
         countsByState[QueueMessageState.LEASED.code()]++;
         leasedBytes += QueueMessageBlock.bytes(message);
@@ -319,7 +320,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     void adoptLeasedMessages(QueueBacklog source) {
         leases = source.leases;
         largestPayloadBytes = source.largestPayloadBytes;
-        source.leases = new OrderedIndex(memory.nodes);
+        source.leases = memory.emptyIndex;
         boolean isImageOpen = memory.units.hasOpenImage(memory.units.lastImage());
         boolean hasKeys = !source.chains.isEmpty();
         leases.forEachMinor(id -> {
@@ -329,7 +330,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
                 messages.put(id, source.detachOrCopy(id, isImageOpen));
             }
             if (hasKeys && QueueMessageBlock.hasFlag(messages.get(id), QueueMessageBlock.HAS_ORDERING_KEY)) {
-                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(messages.get(id)), id, 0);
+                addToChain(QueueMessageBlock.orderingKeyHash(messages.get(id)), id);
             }
         });
         countsByState[QueueMessageState.LEASED.code()] = size();
@@ -374,7 +375,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     void finishRestore() {
         forEachUnpacked(message -> {
             if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
-                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(message), QueueMessageBlock.id(message), 0);
+                addToChain(QueueMessageBlock.orderingKeyHash(message), QueueMessageBlock.id(message));
             }
             QueueMessageState state = QueueMessageBlock.state(message);
             if (state == QueueMessageState.LEASED) {
@@ -474,6 +475,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         } else {
             QueueMessageBlock.setFirstStateWord(message, notBefore);
             QueueMessageBlock.setSecondStateWord(message, 0);
+            heldBack = memory.ownIndex(heldBack);
             byteCounter.insert(heldBack, QueueMessageBlock.id(message), 0, 0);
         }
         addTimer(message);
@@ -482,6 +484,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     private void addTimer(long message) {
         long timer = QueueMessageBlock.timerDeadline(message);
         if (timer != Long.MAX_VALUE) {
+            timers = memory.ownIndex(timers);
             byteCounter.insert(timers, timer, QueueMessageBlock.id(message), 0);
         }
     }
@@ -506,6 +509,11 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         if (timer != Long.MAX_VALUE) {
             byteCounter.remove(timers, timer, id);
         }
+    }
+
+    private void addToChain(long chain, long id) {
+        chains = memory.ownIndex(chains);
+        byteCounter.insert(chains, chain, id, 0);
     }
 
     /** Activates the oldest message of a chain without an active one. */

@@ -65,7 +65,10 @@ final class QueueImageCodec {
         for (QueueCounter counter : QueueCounter.values()) {
             queue.increment(counter, counters[counter.index()]);
         }
-        queue.redrives.restore(body);
+        QueueRedriveRegistry redrives = QueueRedriveRegistry.restore(body);
+        if (redrives.wasUsed()) {
+            queue.redrives = redrives;
+        }
         int consumers = body.getInt();
         for (int i = 0; i < consumers; i++) {
             int number = body.getInt();

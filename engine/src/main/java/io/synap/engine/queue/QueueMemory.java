@@ -39,6 +39,9 @@ final class QueueMemory {
     final long hashSeed;
     final SingleWriterCounter used = new SingleWriterCounter();
 
+    /** Stands for each index of a queue that never had an item; see {@link #ownIndex}. It is only read. */
+    final OrderedIndex emptyIndex;
+
     /** Receives the result of a seek in any index of the shard's queues, and is read at once. */
     final OrderedIndex.Item indexItem = new OrderedIndex.Item();
 
@@ -51,9 +54,16 @@ final class QueueMemory {
     QueueMemory(DataTypeStore.ShardResources parts) {
         messages = new SlabAllocator(parts.pool());
         nodes = new SlabAllocator(parts.pool());
+        emptyIndex = new OrderedIndex(nodes);
         largePayloads = new LargeValueAllocator(parts.pool());
         units = parts.units();
         hashSeed = parts.hashSeed();
+    }
+
+    /** Returns an index into which items may be inserted: this one, or a replacement for {@link #emptyIndex}. */
+    @SuppressWarnings("ReferenceEquality") // Identity tells the shared index from a queue's own.
+    OrderedIndex ownIndex(OrderedIndex index) {
+        return index == emptyIndex ? new OrderedIndex(nodes) : index;
     }
 
     /** The space for the block of one packed message, while it is published or read. */

@@ -99,11 +99,18 @@ final class QueueRedriveRegistry {
     }
 
     /** Reads the format of {@link #write}. */
-    void restore(OperationBodyReader body) {
-        started = body.getInt();
+    static QueueRedriveRegistry restore(OperationBodyReader body) {
+        QueueRedriveRegistry registry = new QueueRedriveRegistry();
+        registry.started = body.getInt();
         for (int left = body.getByte(); left > 0; left--) {
-            redrives.add(DeadLetterRedrive.restore(body.getInt(), body));
+            registry.redrives.add(DeadLetterRedrive.restore(body.getInt(), body));
         }
+        return registry;
+    }
+
+    /** Whether a redrive was ever started. */
+    boolean wasUsed() {
+        return started != 0 || !redrives.isEmpty();
     }
 
     long digest(long state) {

@@ -46,9 +46,9 @@ final class ReadyMessages {
      * The messages that are in no list. Maps the two-part key (major, minor) to the message id: major combines priority
      * and position, and minor is the requeue number.
      */
-    private final OrderedIndex outOfOrder;
+    private OrderedIndex outOfOrder;
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
-    private final OrderedIndex requeuedAtTail;
+    private OrderedIndex requeuedAtTail;
 
     /** By priority; null until a message has that priority. */
     private final @Nullable Level[] levels = new Level[PRIORITIES];
@@ -61,8 +61,8 @@ final class ReadyMessages {
         this.memory = memory;
         this.byteCounter = byteCounter;
         this.messages = messages;
-        this.outOfOrder = new OrderedIndex(memory.nodes);
-        this.requeuedAtTail = new OrderedIndex(memory.nodes);
+        this.outOfOrder = memory.emptyIndex;
+        this.requeuedAtTail = memory.emptyIndex;
     }
 
     long size() {
@@ -218,6 +218,7 @@ final class ReadyMessages {
     private void place(long message, Level level) {
         long id = QueueMessageBlock.id(message);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
+            requeuedAtTail = memory.ownIndex(requeuedAtTail);
             byteCounter.insert(requeuedAtTail, id, 0, 0);
             byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
             addOutOfOrder(message, level);
@@ -234,6 +235,7 @@ final class ReadyMessages {
 
     private void addOutOfOrder(long message, Level level) {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ true);
+        outOfOrder = memory.ownIndex(outOfOrder);
         outOfOrder.insert(major(message), requeueNumberOf(message), QueueMessageBlock.id(message));
         level.outOfOrderCount++;
     }

@@ -253,7 +253,7 @@ public final class ShardQueueStore implements DataTypeStore {
         if (queue.deadLetters.size() == 0) {
             return;
         }
-        DeadLetterRedrive redrive = queue.redrives.begin(queue.nextDeadLetterNumber, now, body.wrap(operation));
+        DeadLetterRedrive redrive = queue.ownRedrives().begin(queue.nextDeadLetterNumber, now, body.wrap(operation));
         if (redrive == null) {
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;

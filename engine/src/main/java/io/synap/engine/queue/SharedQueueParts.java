@@ -22,6 +22,7 @@ final class SharedQueueParts {
     final QueueConsumerTable noConsumers;
     final DeduplicationIndex noDedupIds;
     final DeadLetterStore noDeadLetters;
+    final QueueRedriveRegistry noRedrives = new QueueRedriveRegistry();
 
     /** The settings that were last used, by their hash. */
     private final long[][] cachedSettings = new long[CACHED_SETTINGS][];

@@ -75,7 +75,7 @@ final class QueueMemoryTest {
         publish(200_000, PAYLOAD);
         assertThat(store.shard.queues().slabBytes() / 200_000.0).isLessThan(112);
         double accounted = (store.shard.usedBytes() - usedByEmptyQueue) / 200_000.0;
-        assertThat(accounted).isBetween(152.0, 152.5);
+        assertThat(accounted).isBetween(152.0, 153.0);
     }
 
     @Test
@@ -96,7 +96,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void queueWithOneMessageUsesAboutOneKilobyte() throws IllegalAccessException {
+    void queueWithOneMessageUsesLessThanOneKilobyte() throws IllegalAccessException {
         int queues = 2_000;
         for (int i = 0; i < queues; i++) {
             Bytes name = Bytes.utf8("{q}" + i);
@@ -109,7 +109,7 @@ final class QueueMemoryTest {
         for (Queue queue : store.shard.queues().queuesAfter(null)) {
             heapBytes += heap.add(queue);
         }
-        assertThat(heapBytes / queues).isBetween(500L, 850L);
+        assertThat(heapBytes / queues).isBetween(500L, 700L);
         assertThat(store.shard.queues().slabBytes() / queues).isLessThan(300);
         // The logical size has 2,048 bytes of metadata, the name, a whole index page and the block.
         assertThat((store.shard.usedBytes() - usedByEmptyQueue) / queues).isEqualTo(4_374);
