@@ -7,6 +7,7 @@ import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,9 @@ public final class PagedIndex {
     private int endIndex;
     private long size;
 
+    /** The page of the last lookup, which is usually that of the next one too; null after a page has left. */
+    private @Nullable Page recentPage;
+
     public PagedIndex(SlabAllocator slab, CopyOnWriteUnitRegistry units, BlockOwner blockOwner) {
         this(slab, units, blockOwner, PAGE_SLOTS);
     }
@@ -113,18 +117,18 @@ public final class PagedIndex {
 
     /** The block with this number; 0 if there is none. */
     public long get(long number) {
-        int pageIndex = findPageIndex(number >>> pageShift);
-        return pageIndex < 0 ? 0 : pages[pageIndex].block(slotOf(number));
+        Page page = findPage(number);
+        return page == null ? 0 : page.block(slotOf(number));
     }
 
     /** Must be called before each change of the block with this number, which must exist. */
     public void beforeChange(long number) {
-        units.beforeChange(pages[findPageIndex(number >>> pageShift)]);
+        units.beforeChange(pageOf(number));
     }
 
     /** Adds a block; the number must not be used yet. */
     public void put(long number, long block) {
-        Page page = getOrCreatePage(number >>> pageShift);
+        Page page = getOrCreatePage(number);
         units.beforeChange(page);
         setBlock(page, slotOf(number), block);
         page.count++;
@@ -133,7 +137,7 @@ public final class PagedIndex {
 
     /** Like {@link #put}, but the block is {@link #RESERVED} until {@link #updateAddress} sets it. */
     public void reserve(long number) {
-        Page page = getOrCreatePage(number >>> pageShift);
+        Page page = getOrCreatePage(number);
         units.beforeChange(page);
         if (page.reservedBits == null) {
             page.reservedBits = new long[Math.ceilDiv(slotMask + 1, Long.SIZE)];
@@ -145,20 +149,19 @@ public final class PagedIndex {
 
     /** Updates the address of a block that was relocated without changing its content. */
     public void updateAddress(long number, long block) {
-        setBlock(pages[findPageIndex(number >>> pageShift)], slotOf(number), block);
+        setBlock(pageOf(number), slotOf(number), block);
     }
 
     /** Removes the block with this number, which must exist. */
     public void remove(long number) {
-        int pageIndex = findPageIndex(number >>> pageShift);
-        Page page = pages[pageIndex];
+        Page page = pageOf(number);
         units.beforeChange(page);
         page.clear(slotOf(number));
         size--;
         if (--page.count == 0) {
             freeWindow(page);
             units.remove(page);
-            removePage(pageIndex);
+            removePage(findPageIndex(page.number));
         }
     }
 
@@ -288,6 +291,21 @@ public final class PagedIndex {
         }
     }
 
+    /** The page of a number that is used. */
+    private Page pageOf(long number) {
+        return Objects.requireNonNull(findPage(number));
+    }
+
+    private @Nullable Page findPage(long number) {
+        Page page = recentPage;
+        if (page != null && page.number == number >>> pageShift) {
+            return page;
+        }
+        int pageIndex = findPageIndex(number >>> pageShift);
+        recentPage = pageIndex < 0 ? null : pages[pageIndex];
+        return recentPage;
+    }
+
     /** The position of a page, or the complement of where it would be inserted. */
     private int findPageIndex(long pageNumber) {
         if (startIndex == endIndex) {
@@ -318,13 +336,13 @@ public final class PagedIndex {
         return ~low;
     }
 
-    private Page getOrCreatePage(long pageNumber) {
-        int pageIndex = findPageIndex(pageNumber);
-        if (pageIndex >= 0) {
-            return pages[pageIndex];
+    private Page getOrCreatePage(long number) {
+        Page existing = findPage(number);
+        if (existing != null) {
+            return existing;
         }
-        Page page = new Page(this, pageNumber);
-        insertPage(~pageIndex, page);
+        Page page = new Page(this, number >>> pageShift);
+        insertPage(~findPageIndex(page.number), page);
         units.add(page);
         return page;
     }
@@ -349,6 +367,7 @@ public final class PagedIndex {
 
     @SuppressWarnings("NullAway") // Elements outside the range from startIndex to endIndex are never read.
     private void removePage(int pageIndex) {
+        recentPage = null;
         // Closes the gap by shifting the shorter side.
         if (pageIndex - startIndex < endIndex - pageIndex) {
             System.arraycopy(pages, startIndex, pages, startIndex + 1, pageIndex - startIndex);

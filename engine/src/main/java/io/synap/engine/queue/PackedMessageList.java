@@ -110,7 +110,7 @@ final class PackedMessageList {
     }
 
     private long take(long chunk, long entry) {
-        long message = memory.messages.allocate(PackedMessageChunk.messageLength(entry));
+        long message = memory.allocateMessage(PackedMessageChunk.messageLength(entry));
         PackedMessageChunk.unpack(chunk, entry, message);
         PackedMessageChunk.remove(chunk, entry);
         cursorChunk = 0;

@@ -388,7 +388,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** Frees a message that was removed other than by a purge. Its deduplication id stays valid. */
     void freeRemovedMessage(long message) {
         dedup.onMessageRemoved(QueueMessageBlock.id(message));
-        memory.free(message);
+        memory.recycle(message);
     }
 
     private void replaceBacklog(QueueBacklog replacement) {

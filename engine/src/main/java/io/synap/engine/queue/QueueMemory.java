@@ -25,6 +25,9 @@ final class QueueMemory {
     private static final int FREED_PER_SLICE = 1024;
     private static final int CHUNKS_FREED_PER_SLICE = 64;
 
+    private static final int SPARE_BLOCKS_MAX = 128;
+    private static final int SPARE_BLOCK_BYTES_MAX = 1024;
+
     /** A chunk that is being filled is small beside this many messages. */
     private static final int PACKED_DEPTH_MIN = 1024;
 
@@ -48,6 +51,10 @@ final class QueueMemory {
     /** A message is packed if this many are ahead of it. Tests change it, because it does not affect the state. */
     long packedDepthMin = PACKED_DEPTH_MIN;
 
+    /** The blocks of removed messages. A queue that keeps up has few blocks, so they lie in the slower mixed pages. */
+    private final long[] spareBlocks = new long[SPARE_BLOCKS_MAX];
+
+    private int spareCount;
     private final NativeBuffer scratch = new NativeBuffer(PackedMessageChunk.MESSAGE_BYTES_MAX);
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
@@ -71,6 +78,24 @@ final class QueueMemory {
         return scratch.address();
     }
 
+    /** Allocates the block of a message. */
+    long allocateMessage(int bytes) {
+        return spareCount > 0 && SlabAllocator.fits(spareBlocks[spareCount - 1], bytes)
+                ? spareBlocks[--spareCount]
+                : messages.allocate(bytes);
+    }
+
+    /** Like {@link #free}, but may keep the block for {@link #allocateMessage} until {@link #reclaimMemory}. */
+    void recycle(long message) {
+        if (spareCount == spareBlocks.length
+                || QueueMessageBlock.isLarge(message)
+                || QueueMessageBlock.length(message) > SPARE_BLOCK_BYTES_MAX) {
+            free(message);
+        } else {
+            spareBlocks[spareCount++] = message;
+        }
+    }
+
     /** Frees a message's block, and its payload unless a reader still uses it. */
     void free(long message) {
         if (QueueMessageBlock.isLarge(message)) {
@@ -86,6 +111,10 @@ final class QueueMemory {
 
     /** Frees a slice of the retired data, or defragments. Returns true if there is more to do. */
     boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
+        // Defragmentation needs an owner for each block.
+        while (spareCount > 0) {
+            messages.free(spareBlocks[--spareCount]);
+        }
         boolean more = largePayloads.freeUnreferenced(CHUNKS_FREED_PER_SLICE);
         // Defragmentation waits for retired messages to be freed, because no queue can relocate them.
         return (retired.isEmpty() ? messages.defragment(blockOwner) : freeRetired(FREED_PER_SLICE)) || more;
@@ -111,6 +140,7 @@ final class QueueMemory {
     /** Frees everything at once. */
     void reset() {
         retired.clear();
+        spareCount = 0;
         long value = largePayloads.detachOwnedValues();
         while (value != 0) {
             value = largePayloads.releaseFirst(value);

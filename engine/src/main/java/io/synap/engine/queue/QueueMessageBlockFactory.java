@@ -15,7 +15,7 @@ final class QueueMessageBlockFactory {
 
     /** A block for a message that is about to be published. */
     static long create(QueueMemory memory, IncomingQueueMessage newMessage, Queue queue, long id, long now) {
-        long message = memory.messages.allocate(newMessage.blockBytes(queue));
+        long message = memory.allocateMessage(newMessage.blockBytes(queue));
         write(memory, newMessage, queue, id, now, message);
         return message;
     }

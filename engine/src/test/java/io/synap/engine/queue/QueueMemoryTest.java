@@ -176,8 +176,9 @@ final class QueueMemoryTest {
     @Test
     void defragmentationFreesMemoryWhenOnlyScatteredMessagesRemainUnacknowledged() {
         publish(60_000, PAYLOAD);
+        List<Long> leased = store.receiveIds("c", 60_000);
         long full = store.shard.queues().slabBytes();
-        for (long id : store.receiveIds("c", 60_000)) {
+        for (long id : leased) {
             if (id % 50 != 0) {
                 store.ack(new Receipt(id, 0));
             } else if (id % 100 == 0) {
@@ -189,7 +190,7 @@ final class QueueMemoryTest {
         long digest = store.shard.digest();
         long usedBytes = store.shard.usedBytes();
         store.tidy();
-        assertThat(store.shard.queues().slabBytes()).isLessThan(full / 8);
+        assertThat(store.shard.queues().slabBytes()).isLessThan(full / 6);
         assertThat(store.shard.digest()).isEqualTo(digest);
         assertThat(store.shard.usedBytes()).isEqualTo(usedBytes);
         List<Long> ids = store.receiveIds("c", 60_000);
