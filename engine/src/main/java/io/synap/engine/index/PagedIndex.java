@@ -275,7 +275,7 @@ public final class PagedIndex {
         int slots = Math.min(slotMask + 1, Math.max(wanted, page.windowSlots));
         int firstSlot = Math.min(low, slotMask + 1 - slots);
         long window = slab.allocate(Long.BYTES * slots);
-        RawMemory.fill(window, Long.BYTES * slots, (byte) 0);
+        RawMemory.fill(window, 8L * slots, (byte) 0);
         if (first < end) {
             RawMemory.copy(page.slotAddress(first), window + 8L * (first - firstSlot), 8L * (end - first));
         }

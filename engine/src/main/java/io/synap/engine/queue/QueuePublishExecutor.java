@@ -132,7 +132,8 @@ final class QueuePublishExecutor {
         long id = queue.nextId++;
         long window = queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS);
         if (newMessage.dedupIdLength > 0 && window > 0) {
-            queue.ownDedup().add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
+            queue.ownDedup()
+                    .add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
         }
         if (!tryAddPacked(queue, id, now)) {
             long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);

@@ -87,7 +87,9 @@ final class PagedIndexTest {
             List<Long> blocks = new ArrayList<>();
             index.forEachBlock(blocks::add);
             assertThat(blocks)
-                    .isEqualTo(model.values().stream().filter(block -> block != PagedIndex.RESERVED).toList());
+                    .isEqualTo(model.values().stream()
+                            .filter(block -> block != PagedIndex.RESERVED)
+                            .toList());
             for (Long number : List.copyOf(model.keySet())) {
                 index.remove(number);
             }

@@ -131,8 +131,10 @@ final class QueueMemoryTest {
     void removingScatteredMessagesFromADeepQueueFreesTheirMemory() {
         publish(100_000, PAYLOAD);
         long full = store.shard.queues().slabBytes();
-        List<Long> removed =
-                LongStream.rangeClosed(1, 100_000).filter(id -> id % 20 != 0).boxed().toList();
+        List<Long> removed = LongStream.rangeClosed(1, 100_000)
+                .filter(id -> id % 20 != 0)
+                .boxed()
+                .toList();
         store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, removed));
         store.tidy();
         assertThat(store.shard.queues().slabBytes()).isLessThan(full / 6);
@@ -291,9 +293,14 @@ final class QueueMemoryTest {
         store.publish("leased");
         store.reject(store.receive("c", 2).getFirst().receipt(), "");
         var sameDedupId = new MessageBuilder("m").dedup("d").build();
-        assertThat(store.apply(new QueueOperation.Publish(other, List.of(sameDedupId))).itemNumber(0))
+        assertThat(store.apply(new QueueOperation.Publish(other, List.of(sameDedupId)))
+                        .itemNumber(0))
                 .isEqualTo(1);
-        Queue queue = store.shard.queues().queuesAfter(store.queue().name()).iterator().next();
+        Queue queue = store.shard
+                .queues()
+                .queuesAfter(store.queue().name())
+                .iterator()
+                .next();
         assertThat(queue.setting(QueueSetting.PREFETCH)).isZero();
         assertThat(queue.count(QueueMessageState.DEAD)).isZero();
         assertThat(queue.consumersInFlight()).isZero();
