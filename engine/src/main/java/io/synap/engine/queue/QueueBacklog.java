@@ -1,7 +1,9 @@
 package io.synap.engine.queue;
 
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
+import java.util.function.LongConsumer;
 
 /**
  * The messages of a queue except dead letters, indexed by id, state, deadline and ordering key. Messages are passed as
@@ -14,9 +16,13 @@ import io.synap.engine.index.PagedIndex;
  * <p>Each message has at most one timer: the end of its lease, or else the earlier of its delay and its time to live;
  * see {@link QueueMessageBlock#timerDeadline}. The two <em>state words</em> of a LEASED message hold its lease deadline and its
  * consumer. In a DELAYED or WAITING message, the first holds the earliest delivery time.
+ *
+ * <p>The id of a packed message is {@link PagedIndex#RESERVED} in the index by id. Its page therefore counts and saves
+ * it like any other message.
  */
-final class QueueBacklog implements QueueMemory.Reclaimable {
+final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwner {
     private final QueueMemory memory;
+    private final QueueMessageImageCodec imageCodec;
 
     /**
      * Performs the index inserts and removals, and charges their memory to the shard. An insert takes a two-part key
@@ -29,13 +35,12 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     /** The leases of LEASED messages, keyed by (deadline, message id). */
     private OrderedIndex leases;
     /** The delay and TTL timers, keyed by (deadline, message id). */
-    private final OrderedIndex timers;
+    private OrderedIndex timers;
     /** The messages with an ordering key, keyed by ({@link QueueMessageBlock#orderingKeyHash}, message id). */
-    private final OrderedIndex chains;
+    private OrderedIndex chains;
     /** The DELAYED and WAITING messages, keyed by (message id, 0). */
-    private final OrderedIndex heldBack;
+    private OrderedIndex heldBack;
 
-    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
     private final long[] countsByState = new long[QueueMessageState.COUNT];
     private long bytes;
     private long leasedBytes;
@@ -46,18 +51,22 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
      */
     int largestPayloadBytes;
 
+    /** An upper bound on the block length of the packed messages. */
+    private int largestPackedBytes;
+
     /** Whether a message has become READY since the last {@link #getAndClearBecameReady}. */
     private boolean becameReady;
 
-    QueueBacklog(QueueMemory memory, PagedIndex.BlockOwner blockOwner) {
+    QueueBacklog(QueueMemory memory, QueueMessageImageCodec imageCodec) {
         this.memory = memory;
+        this.imageCodec = imageCodec;
         byteCounter = new QueueByteCounter(memory.used);
-        messages = new PagedIndex(memory.nodes, memory.units, blockOwner);
-        ready = new ReadyMessages(memory.nodes, byteCounter, messages);
-        leases = new OrderedIndex(memory.nodes);
-        timers = new OrderedIndex(memory.nodes);
-        chains = new OrderedIndex(memory.nodes);
-        heldBack = new OrderedIndex(memory.nodes);
+        messages = new PagedIndex(memory.nodes, memory.units, this);
+        ready = new ReadyMessages(memory, byteCounter, messages);
+        leases = memory.emptyIndex;
+        timers = memory.emptyIndex;
+        chains = memory.emptyIndex;
+        heldBack = memory.emptyIndex;
     }
 
     long size() {
@@ -82,9 +91,25 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         return ready;
     }
 
-    /** The message with this id; 0 if there is none. */
+    /** The message with this id; 0 if there is none. A packed message is copied to {@link QueueMemory#scratchMessage}. */
     long get(long id) {
-        return messages.get(id);
+        long message = messages.get(id);
+        if (message != PagedIndex.RESERVED) {
+            return message;
+        }
+        ready.copyPacked(id, memory.scratchMessage());
+        return memory.scratchMessage();
+    }
+
+    /** Like {@link #get}, but a packed message is unpacked. */
+    long getForChange(long id) {
+        long message = messages.get(id);
+        return message == PagedIndex.RESERVED ? ready.unpack(id) : message;
+    }
+
+    /** Visits the messages that are not packed, in id order. */
+    void forEachUnpacked(LongConsumer visitor) {
+        messages.forEachBlock(visitor);
     }
 
     /** Returns the lowest message id that is at least {@code id}, or -1. */
@@ -116,7 +141,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
 
     /** The message whose delay or time to live ends first; there must be one. */
     long firstTimerMessage() {
-        return messages.get(timers.firstMinor());
+        return getForChange(timers.firstMinor());
     }
 
     /** The oldest message that is not LEASED; 0 if there is none. */
@@ -148,12 +173,29 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         long id = QueueMessageBlock.id(message);
         long chain = QueueMessageBlock.orderingKeyHash(message);
         long headId = chainHeadId(chain);
-        byteCounter.insert(chains, chain, id, 0);
+        addToChain(chain, id);
         if (headId == 0 || (id < headId && tryDemoteToWaiting(messages.get(headId)))) {
             activate(message, notBefore, now);
         } else {
             enterState(message, QueueMessageState.WAITING, notBefore);
         }
+    }
+
+    /**
+     * Adds a packed copy of a {@linkplain PackedMessageChunk#isPackable packable} message. Returns false if the message
+     * needs a block instead.
+     */
+    boolean tryAddPacked(long message) {
+        if (!ready.tryAddPacked(message)) {
+            return false;
+        }
+        largestPackedBytes = Math.max(largestPackedBytes, QueueMessageBlock.length(message));
+        countBytes(message);
+        byteCounter.reserve(messages, QueueMessageBlock.id(message));
+        countsByState[QueueMessageState.READY.code()]++;
+        becameReady = true;
+        addTimer(message);
+        return true;
     }
 
     /** Makes an active message wait for an older one; false if it is LEASED or already waiting. */
@@ -184,6 +226,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     private void enterLease(long message, long deadline) {
         QueueMessageBlock.setState(message, QueueMessageState.LEASED);
         QueueMessageBlock.setFirstStateWord(message, deadline);
+        leases = memory.ownIndex(leases);
         byteCounter.insert(leases, deadline, QueueMessageBlock.id(message), 0);
         countsByState[QueueMessageState.LEASED.code()]++;
         leasedBytes += QueueMessageBlock.bytes(message);
@@ -258,11 +301,11 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         memory.messages.free(message);
     }
 
-    /** Relocates a block for defragmentation, and returns false if it is not a message of this backlog. */
+    /** Relocates a block for defragmentation, and returns false if it is not a message or chunk of this backlog. */
     boolean tryRelocate(long block) {
         long id = QueueMessageBlock.id(block);
         if (messages.get(id) != block) {
-            return false;
+            return ready.tryRelocateChunk(block);
         }
         long moved = QueueMessageBlockFactory.copyOf(memory, block);
         messages.updateAddress(id, moved);
@@ -277,7 +320,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     void adoptLeasedMessages(QueueBacklog source) {
         leases = source.leases;
         largestPayloadBytes = source.largestPayloadBytes;
-        source.leases = new OrderedIndex(memory.nodes);
+        source.leases = memory.emptyIndex;
         boolean isImageOpen = memory.units.hasOpenImage(memory.units.lastImage());
         boolean hasKeys = !source.chains.isEmpty();
         leases.forEachMinor(id -> {
@@ -287,7 +330,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
                 messages.put(id, source.detachOrCopy(id, isImageOpen));
             }
             if (hasKeys && QueueMessageBlock.hasFlag(messages.get(id), QueueMessageBlock.HAS_ORDERING_KEY)) {
-                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(messages.get(id)), id, 0);
+                addToChain(QueueMessageBlock.orderingKeyHash(messages.get(id)), id);
             }
         });
         countsByState[QueueMessageState.LEASED.code()] = size();
@@ -318,20 +361,21 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         return copy;
     }
 
-    /** Stores a message from a shard image. {@link #finishRestore} indexes it. */
-    void restore(long message) {
-        if (messages.get(QueueMessageBlock.id(message)) != 0) {
+    /** Stores a copy of the message in a shard image item. {@link #finishRestore} indexes it, unless it is packed. */
+    void restore(long source) {
+        if (messages.get(QueueMessageBlock.id(source)) != 0) {
             throw new IllegalStateException("a message occurs twice");
         }
-        store(message);
+        if (size() < memory.packedDepthMin || !PackedMessageChunk.isPackable(source) || !tryAddPacked(source)) {
+            store(QueueMessageImageCodec.restore(memory, source));
+        }
     }
 
     /** Puts all messages of an image into their indexes. */
     void finishRestore() {
-        for (long id = messages.ceiling(0); id >= 0; id = messages.ceiling(id + 1)) {
-            long message = messages.get(id);
+        forEachUnpacked(message -> {
             if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
-                byteCounter.insert(chains, QueueMessageBlock.orderingKeyHash(message), id, 0);
+                addToChain(QueueMessageBlock.orderingKeyHash(message), QueueMessageBlock.id(message));
             }
             QueueMessageState state = QueueMessageBlock.state(message);
             if (state == QueueMessageState.LEASED) {
@@ -339,8 +383,31 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
             } else {
                 enterState(message, state, QueueMessageBlock.firstStateWord(message));
             }
-        }
+        });
+        ready.finishRestore();
         becameReady = false;
+    }
+
+    @Override
+    public long imageBytes(long block) {
+        return block == PagedIndex.RESERVED ? imageCodec.itemBytes(largestPackedBytes) : imageCodec.imageBytes(block);
+    }
+
+    @Override
+    public long pageBytes() {
+        return 0;
+    }
+
+    @Override
+    public void write(PagedIndex.Page page, ShardImageBuffer target) {
+        for (int slot = 0; slot < PagedIndex.PAGE_SLOTS; slot++) {
+            long message = page.block(slot);
+            if (message == PagedIndex.RESERVED) {
+                imageCodec.writePacked(ready, page.number(slot), target);
+            } else if (message != 0) {
+                imageCodec.write(message, target);
+            }
+        }
     }
 
     long usedBytes() {
@@ -363,7 +430,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         more |= heldBack.removeFirst(limit);
         long id = messages.ceiling(0);
         for (int i = 0; i < limit && id >= 0; i++) {
-            memory.free(messages.get(id));
+            long message = messages.get(id);
+            if (message != PagedIndex.RESERVED) {
+                memory.free(message);
+            }
             messages.remove(id);
             id = messages.ceiling(id + 1);
         }
@@ -371,8 +441,13 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     private void store(long message) {
-        largestPayloadBytes = Math.max(size() == 0 ? 0 : largestPayloadBytes, QueueMessageBlock.payloadLength(message));
+        countBytes(message);
         byteCounter.put(messages, QueueMessageBlock.id(message), message);
+    }
+
+    /** Must be called before the message is added to the index by id. */
+    private void countBytes(long message) {
+        largestPayloadBytes = Math.max(size() == 0 ? 0 : largestPayloadBytes, QueueMessageBlock.payloadLength(message));
         long size = QueueMessageBlock.bytes(message);
         bytes += size;
         byteCounter.add(size);
@@ -400,10 +475,16 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         } else {
             QueueMessageBlock.setFirstStateWord(message, notBefore);
             QueueMessageBlock.setSecondStateWord(message, 0);
+            heldBack = memory.ownIndex(heldBack);
             byteCounter.insert(heldBack, QueueMessageBlock.id(message), 0, 0);
         }
+        addTimer(message);
+    }
+
+    private void addTimer(long message) {
         long timer = QueueMessageBlock.timerDeadline(message);
         if (timer != Long.MAX_VALUE) {
+            timers = memory.ownIndex(timers);
             byteCounter.insert(timers, timer, QueueMessageBlock.id(message), 0);
         }
     }
@@ -430,6 +511,11 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         }
     }
 
+    private void addToChain(long chain, long id) {
+        chains = memory.ownIndex(chains);
+        byteCounter.insert(chains, chain, id, 0);
+    }
+
     /** Activates the oldest message of a chain without an active one. */
     private void activateChainHead(long chain, long now) {
         long headId = chainHeadId(chain);
@@ -446,6 +532,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
 
     /** The id of the oldest message of a chain; 0 if there is none. */
     private long chainHeadId(long chain) {
+        OrderedIndex.Item indexItem = memory.indexItem;
         return chains.seek(chain, 0, indexItem) && indexItem.major == chain ? indexItem.minor : 0;
     }
 }

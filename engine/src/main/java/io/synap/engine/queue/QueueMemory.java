@@ -3,8 +3,10 @@ package io.synap.engine.queue;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.memory.NativeBuffer;
 import java.util.ArrayDeque;
 
 /** The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock. */
@@ -23,7 +25,13 @@ final class QueueMemory {
     private static final int FREED_PER_SLICE = 1024;
     private static final int CHUNKS_FREED_PER_SLICE = 64;
 
-    /** Contains only messages, so that it can be defragmented. */
+    private static final int SPARE_BLOCKS_MAX = 128;
+    private static final int SPARE_BLOCK_BYTES_MAX = 1024;
+
+    /** A chunk that is being filled is small beside this many messages. */
+    private static final int PACKED_DEPTH_MIN = 1024;
+
+    /** Contains only messages and chunks of packed messages, so that it can be defragmented. */
     final SlabAllocator messages;
 
     /** Contains nodes of indexes, pages of addresses, and deduplication ids. */
@@ -33,14 +41,59 @@ final class QueueMemory {
     final CopyOnWriteUnitRegistry units;
     final long hashSeed;
     final SingleWriterCounter used = new SingleWriterCounter();
+
+    /** Stands for each index of a queue that never had an item; see {@link #ownIndex}. It is only read. */
+    final OrderedIndex emptyIndex;
+
+    /** Receives the result of a seek in any index of the shard's queues, and is read at once. */
+    final OrderedIndex.Item indexItem = new OrderedIndex.Item();
+
+    /** A message is packed if this many are ahead of it. Tests change it, because it does not affect the state. */
+    long packedDepthMin = PACKED_DEPTH_MIN;
+
+    /** The blocks of removed messages. A queue that keeps up has few blocks, so they lie in the slower mixed pages. */
+    private final long[] spareBlocks = new long[SPARE_BLOCKS_MAX];
+
+    private int spareCount;
+    private final NativeBuffer scratch = new NativeBuffer(PackedMessageChunk.MESSAGE_BYTES_MAX);
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
     QueueMemory(DataTypeStore.ShardResources parts) {
         messages = new SlabAllocator(parts.pool());
         nodes = new SlabAllocator(parts.pool());
+        emptyIndex = new OrderedIndex(nodes);
         largePayloads = new LargeValueAllocator(parts.pool());
         units = parts.units();
         hashSeed = parts.hashSeed();
+    }
+
+    /** Returns an index into which items may be inserted: this one, or a replacement for {@link #emptyIndex}. */
+    @SuppressWarnings("ReferenceEquality") // Identity tells the shared index from a queue's own.
+    OrderedIndex ownIndex(OrderedIndex index) {
+        return index == emptyIndex ? new OrderedIndex(nodes) : index;
+    }
+
+    /** The space for the block of one packed message, while it is published or read. */
+    long scratchMessage() {
+        return scratch.address();
+    }
+
+    /** Allocates the block of a message. */
+    long allocateMessage(int bytes) {
+        return spareCount > 0 && SlabAllocator.fits(spareBlocks[spareCount - 1], bytes)
+                ? spareBlocks[--spareCount]
+                : messages.allocate(bytes);
+    }
+
+    /** Like {@link #free}, but may keep the block for {@link #allocateMessage} until {@link #reclaimMemory}. */
+    void recycle(long message) {
+        if (spareCount == spareBlocks.length
+                || QueueMessageBlock.isLarge(message)
+                || QueueMessageBlock.length(message) > SPARE_BLOCK_BYTES_MAX) {
+            free(message);
+        } else {
+            spareBlocks[spareCount++] = message;
+        }
     }
 
     /** Frees a message's block, and its payload unless a reader still uses it. */
@@ -58,6 +111,10 @@ final class QueueMemory {
 
     /** Frees a slice of the retired data, or defragments. Returns true if there is more to do. */
     boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
+        // Defragmentation needs an owner for each block.
+        while (spareCount > 0) {
+            messages.free(spareBlocks[--spareCount]);
+        }
         boolean more = largePayloads.freeUnreferenced(CHUNKS_FREED_PER_SLICE);
         // Defragmentation waits for retired messages to be freed, because no queue can relocate them.
         return (retired.isEmpty() ? messages.defragment(blockOwner) : freeRetired(FREED_PER_SLICE)) || more;
@@ -83,6 +140,7 @@ final class QueueMemory {
     /** Frees everything at once. */
     void reset() {
         retired.clear();
+        spareCount = 0;
         long value = largePayloads.detachOwnedValues();
         while (value != 0) {
             value = largePayloads.releaseFirst(value);

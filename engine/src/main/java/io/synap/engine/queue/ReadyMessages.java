@@ -2,8 +2,11 @@ package io.synap.engine.queue;
 
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
-import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.oplog.Incarnations;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The READY messages of a queue, ordered by priority and id, except for messages that were requeued at the tail.
@@ -11,7 +14,8 @@ import io.synap.protocol.oplog.Incarnations;
  *
  * <p>Each priority has an intrusive linked list in id order. A message is linked at either end if its id fits there.
  * Requeued messages that belong in the middle, and messages requeued at the tail, go to a separate out-of-order index.
- * The delivery order does not depend on which structure holds a message.
+ * A deep queue also has a {@link PackedMessageList}, whose messages are unpacked when they are the first of their
+ * priority, or are about to change. The delivery order does not depend on which structure holds a message.
  *
  * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message point to the
  * previous and next message. After a requeue at the tail, they hold the id that the message follows and its requeue
@@ -19,6 +23,20 @@ import io.synap.protocol.oplog.Incarnations;
  */
 final class ReadyMessages {
     static final int PRIORITIES = 10;
+
+    /** The messages of one priority. */
+    private static final class Level {
+        long head;
+        long tail;
+        long count;
+        long outOfOrderCount;
+
+        /** Null instead of an empty list. */
+        @Nullable
+        PackedMessageList packed;
+    }
+
+    private final QueueMemory memory;
 
     /** Performs index inserts and removals, and charges their memory to the shard. */
     private final QueueByteCounter byteCounter;
@@ -28,25 +46,23 @@ final class ReadyMessages {
      * The messages that are in no list. Maps the two-part key (major, minor) to the message id: major combines priority
      * and position, and minor is the requeue number.
      */
-    private final OrderedIndex outOfOrder;
+    private OrderedIndex outOfOrder;
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
-    private final OrderedIndex requeuedAtTail;
+    private OrderedIndex requeuedAtTail;
 
-    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
-    private final long[] heads = new long[PRIORITIES];
-    private final long[] tails = new long[PRIORITIES];
-    private final long[] counts = new long[PRIORITIES];
-    private final long[] outOfOrderCounts = new long[PRIORITIES];
+    /** By priority; null until a message has that priority. */
+    private final @Nullable Level[] levels = new Level[PRIORITIES];
     /** One bit for each priority with messages. */
     private int priorityMask;
 
     private long size;
 
-    ReadyMessages(SlabAllocator nodes, QueueByteCounter byteCounter, PagedIndex messages) {
+    ReadyMessages(QueueMemory memory, QueueByteCounter byteCounter, PagedIndex messages) {
+        this.memory = memory;
         this.byteCounter = byteCounter;
         this.messages = messages;
-        this.outOfOrder = new OrderedIndex(nodes);
-        this.requeuedAtTail = new OrderedIndex(nodes);
+        this.outOfOrder = memory.emptyIndex;
+        this.requeuedAtTail = memory.emptyIndex;
     }
 
     long size() {
@@ -54,7 +70,8 @@ final class ReadyMessages {
     }
 
     long count(int priority) {
-        return counts[priority];
+        Level level = levels[priority];
+        return level == null ? 0 : level.count;
     }
 
     /** The first message of the highest priority; 0 if there is none. */
@@ -80,10 +97,16 @@ final class ReadyMessages {
     }
 
     private long firstOfPriority(int priority) {
-        long head = heads[priority];
-        if (outOfOrderCounts[priority] == 0) {
+        Level level = level(priority);
+        PackedMessageList packed = level.packed;
+        if (packed != null && (level.head == 0 || packed.firstId() < QueueMessageBlock.id(level.head))) {
+            placeUnpacked(packed.takeFirst(), packed, level);
+        }
+        long head = level.head;
+        if (level.outOfOrderCount == 0) {
             return head;
         }
+        OrderedIndex.Item indexItem = memory.indexItem;
         if (!outOfOrder.seek(major(priority, 0), 0, indexItem)) {
             throw new IllegalStateException("a returned message is missing");
         }
@@ -95,31 +118,126 @@ final class ReadyMessages {
 
     void add(long message) {
         int priority = QueueMessageBlock.priority(message);
-        long id = QueueMessageBlock.id(message);
-        long head = heads[priority];
-        long tail = tails[priority];
-        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
-            byteCounter.insert(requeuedAtTail, id, 0, 0);
-            byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
-            addOutOfOrder(message);
-        } else if (head == 0) {
-            link(0, message, 0, priority);
-        } else if (id > QueueMessageBlock.id(tail)) {
-            link(tail, message, 0, priority);
-        } else if (id < QueueMessageBlock.id(head)) {
-            link(0, message, head, priority);
-        } else {
-            addOutOfOrder(message);
+        Level level = getOrCreateLevel(priority);
+        place(message, level);
+        countAdded(priority, level);
+    }
+
+    /** Adds a packed copy of a message; false if {@link PackedMessageList#tryAdd} refuses it. */
+    boolean tryAddPacked(long message) {
+        int priority = QueueMessageBlock.priority(message);
+        Level level = getOrCreateLevel(priority);
+        if (level.packed == null) {
+            level.packed = new PackedMessageList(memory);
         }
-        counts[priority]++;
+        if (!level.packed.tryAdd(message)) {
+            return false;
+        }
+        countAdded(priority, level);
+        return true;
+    }
+
+    /** Writes the block of a packed message to the target. The message stays packed. */
+    void copyPacked(long id, long target) {
+        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+            PackedMessageList packed = level(Integer.numberOfTrailingZeros(bits)).packed;
+            if (packed != null && packed.tryCopy(id, target)) {
+                return;
+            }
+        }
+        throw new IllegalStateException("a packed message is missing");
+    }
+
+    /** Moves a packed message into a block of its own, and returns that. */
+    long unpack(long id) {
+        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+            Level level = level(Integer.numberOfTrailingZeros(bits));
+            PackedMessageList packed = level.packed;
+            long message = packed == null ? 0 : packed.take(id);
+            if (packed != null && message != 0) {
+                placeUnpacked(message, packed, level);
+                return message;
+            }
+        }
+        throw new IllegalStateException("a packed message is missing");
+    }
+
+    /** The content of the message's index page stays the same, so open snapshots need no copy of it. */
+    private void placeUnpacked(long message, PackedMessageList source, Level level) {
+        messages.updateAddress(QueueMessageBlock.id(message), message);
+        place(message, level);
+        if (source.isEmpty()) {
+            level.packed = null;
+        }
+    }
+
+    /** Relocates a block for defragmentation, and returns false if it is not a chunk of these packed messages. */
+    boolean tryRelocateChunk(long block) {
+        Level level = levels[QueueMessageBlock.priority(block)];
+        return level != null && level.packed != null && level.packed.tryRelocate(block);
+    }
+
+    void forEachPackedChunk(LongConsumer visitor) {
+        forEachPackedList(packed -> packed.forEachChunk(visitor));
+    }
+
+    /** Gives back the space that was allocated for further packed messages of a shard image. */
+    void finishRestore() {
+        forEachPackedList(PackedMessageList::closeOpenChunk);
+    }
+
+    private void forEachPackedList(Consumer<PackedMessageList> action) {
+        for (Level level : levels) {
+            if (level != null && level.packed != null) {
+                action.accept(level.packed);
+            }
+        }
+    }
+
+    private void countAdded(int priority, Level level) {
+        level.count++;
         priorityMask |= 1 << priority;
         size++;
     }
 
-    private void addOutOfOrder(long message) {
+    private Level getOrCreateLevel(int priority) {
+        Level level = levels[priority];
+        if (level == null) {
+            level = new Level();
+            levels[priority] = level;
+        }
+        return level;
+    }
+
+    /** The level of a priority that has messages. */
+    private Level level(int priority) {
+        return Objects.requireNonNull(levels[priority]);
+    }
+
+    /** Puts a message into the list or the out-of-order index. */
+    private void place(long message, Level level) {
+        long id = QueueMessageBlock.id(message);
+        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
+            requeuedAtTail = memory.ownIndex(requeuedAtTail);
+            byteCounter.insert(requeuedAtTail, id, 0, 0);
+            byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
+            addOutOfOrder(message, level);
+        } else if (level.head == 0) {
+            link(0, message, 0, level);
+        } else if (id > QueueMessageBlock.id(level.tail)) {
+            link(level.tail, message, 0, level);
+        } else if (id < QueueMessageBlock.id(level.head)) {
+            link(0, message, level.head, level);
+        } else {
+            addOutOfOrder(message, level);
+        }
+    }
+
+    private void addOutOfOrder(long message, Level level) {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ true);
+        outOfOrder = memory.ownIndex(outOfOrder);
         outOfOrder.insert(major(message), requeueNumberOf(message), QueueMessageBlock.id(message));
-        outOfOrderCounts[QueueMessageBlock.priority(message)]++;
+        level.outOfOrderCount++;
     }
 
     /** Orders a message after the message with {@code afterId}, for as long as it stays READY. */
@@ -133,12 +251,13 @@ final class ReadyMessages {
 
     void remove(long message) {
         int priority = QueueMessageBlock.priority(message);
+        Level level = level(priority);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
             QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
             if (!outOfOrder.remove(major(message), requeueNumberOf(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
-            outOfOrderCounts[priority]--;
+            level.outOfOrderCount--;
             if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
                 QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ false);
                 byteCounter.remove(requeuedAtTail, QueueMessageBlock.id(message), 0);
@@ -147,10 +266,10 @@ final class ReadyMessages {
         } else {
             long previous = QueueMessageBlock.firstStateWord(message);
             long next = QueueMessageBlock.secondStateWord(message);
-            setNext(previous, next, priority);
-            setPrevious(next, previous, priority);
+            setNext(previous, next, level);
+            setPrevious(next, previous, level);
         }
-        if (--counts[priority] == 0) {
+        if (--level.count == 0) {
             priorityMask &= ~(1 << priority);
         }
         size--;
@@ -159,37 +278,40 @@ final class ReadyMessages {
     /** Updates the list links after a message's block was relocated. */
     void onRelocated(long message) {
         if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
-            int priority = QueueMessageBlock.priority(message);
-            setNext(QueueMessageBlock.firstStateWord(message), message, priority);
-            setPrevious(QueueMessageBlock.secondStateWord(message), message, priority);
+            Level level = level(QueueMessageBlock.priority(message));
+            setNext(QueueMessageBlock.firstStateWord(message), message, level);
+            setPrevious(QueueMessageBlock.secondStateWord(message), message, level);
         }
     }
 
     /** Frees at most this many items of each index; false if nothing is left. */
     boolean free(int limit) {
         boolean more = outOfOrder.removeFirst(limit);
+        for (Level level : levels) {
+            more |= level != null && level.packed != null && level.packed.free(limit);
+        }
         return requeuedAtTail.removeFirst(limit) || more;
     }
 
     /** Links a message between two neighbours; 0 stands for the end of the list. */
-    private void link(long previous, long message, long next, int priority) {
+    private static void link(long previous, long message, long next, Level level) {
         QueueMessageBlock.setFirstStateWord(message, previous);
         QueueMessageBlock.setSecondStateWord(message, next);
-        setNext(previous, message, priority);
-        setPrevious(next, message, priority);
+        setNext(previous, message, level);
+        setPrevious(next, message, level);
     }
 
-    private void setNext(long previous, long message, int priority) {
+    private static void setNext(long previous, long message, Level level) {
         if (previous == 0) {
-            heads[priority] = message;
+            level.head = message;
         } else {
             QueueMessageBlock.setSecondStateWord(previous, message);
         }
     }
 
-    private void setPrevious(long next, long message, int priority) {
+    private static void setPrevious(long next, long message, Level level) {
         if (next == 0) {
-            tails[priority] = message;
+            level.tail = message;
         } else {
             QueueMessageBlock.setFirstStateWord(next, message);
         }

@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  * Lease expiry, delays, TTLs and redrives run in {@link #fireDueTimers}. All changes depend only on the operations and their
  * time, so replay gives the same state.
  *
- * <p>Each message is one off-heap block. {@link QueueBacklog} holds a queue's live messages and {@link DeadLetterStore}
- * its dead letters. Both keep the blocks in numbered pages, and an open shard image (a snapshot) saves a page before it
- * changes. All other indexes (ready lists, timers, leases, ordering key chains) are derived from the messages, and are
- * rebuilt on restore.
+ * <p>Each message is one off-heap block, unless it waits in a {@link PackedMessageList}. {@link QueueBacklog} holds a
+ * queue's live messages and {@link DeadLetterStore} its dead letters. Both keep the messages in numbered pages, and an
+ * open shard image (a snapshot) saves a page before it changes. All other indexes (ready lists, timers, leases, ordering
+ * key chains) are derived from the messages, and are rebuilt on restore.
  *
  * <p>Deleting or purging a queue detaches its data, which {@link #reclaimMemory} frees incrementally. An invalid
  * request is rejected through the outcome. An exception means a corrupt operation, image or state.
@@ -44,6 +44,7 @@ public final class ShardQueueStore implements DataTypeStore {
     private static final int REDRIVE_FIRST_BATCH = 1_000;
 
     private final QueueMemory memory;
+    private final SharedQueueParts sharedParts;
     private final ReadinessListener readinessListener;
     private final ShardIncarnation incarnation;
     private final NameTable<Queue> queues;
@@ -64,6 +65,7 @@ public final class ShardQueueStore implements DataTypeStore {
 
     public ShardQueueStore(ShardResources resources) {
         memory = new QueueMemory(resources);
+        sharedParts = new SharedQueueParts(memory);
         readinessListener = resources.readiness();
         incarnation = resources.incarnation();
         queues = new NameTable<>(resources.hashSeed());
@@ -181,22 +183,24 @@ public final class ShardQueueStore implements DataTypeStore {
         } else {
             memory.units.beforeChange(queue);
         }
+        long[] settings = queue.copyOfSettings();
         while (body.hasMore()) {
             QueueSetting setting = QueueSetting.ofCode(body.getByte());
             long value = body.getLong();
             if (setting == null || !setting.allows(value)) {
                 throw new IllegalStateException("an operation has an unknown setting or one out of range");
             }
-            if (queue.settings[setting.index()] != value) {
-                queue.settings[setting.index()] = value;
+            if (settings[setting.index()] != value) {
+                settings[setting.index()] = value;
                 outcome.markApplied(0);
             }
         }
+        queue.replaceSettings(settings);
         rescheduleAndNotify(queue, outcome.applied());
     }
 
     private Queue add(byte[] name, int number) {
-        Queue queue = new Queue(memory, name, number);
+        Queue queue = new Queue(sharedParts, name, number);
         queues.add(queue);
         memory.units.add(queue);
         indexByNumber(queue);
@@ -249,7 +253,7 @@ public final class ShardQueueStore implements DataTypeStore {
         if (queue.deadLetters.size() == 0) {
             return;
         }
-        DeadLetterRedrive redrive = queue.redrives.begin(queue.nextDeadLetterNumber, now, body.wrap(operation));
+        DeadLetterRedrive redrive = queue.ownRedrives().begin(queue.nextDeadLetterNumber, now, body.wrap(operation));
         if (redrive == null) {
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;
@@ -342,7 +346,7 @@ public final class ShardQueueStore implements DataTypeStore {
             byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(item), EncodedOperation.keyLength(item));
             // Messages can precede their queue's metadata in a snapshot. Number 0 marks a queue whose metadata is not
             // restored yet.
-            queue = new Queue(memory, name, 0);
+            queue = new Queue(sharedParts, name, 0);
             queues.add(queue);
             memory.units.add(queue);
         }
@@ -355,15 +359,15 @@ public final class ShardQueueStore implements DataTypeStore {
                         "a queue has no valid number");
             }
             case OperationType.QUEUE_MESSAGE_IMAGE -> {
-                long message = QueueMessageImageCodec.restore(memory, item);
-                if (QueueMessageBlock.state(message) == QueueMessageState.DEAD) {
-                    queue.deadLetters.restore(message);
+                long source = QueueMessageImageCodec.checkedMessage(item);
+                if (QueueMessageBlock.state(source) == QueueMessageState.DEAD) {
+                    queue.ownDeadLetters().restore(QueueMessageImageCodec.restore(memory, source));
                 } else {
-                    queue.backlog.restore(message);
+                    queue.backlog.restore(source);
                 }
             }
             case OperationType.QUEUE_DEDUP_IMAGE ->
-                queue.dedup.restore(EncodedOperation.valueAddress(item), EncodedOperation.valueLength(item));
+                queue.ownDedup().restore(EncodedOperation.valueAddress(item), EncodedOperation.valueLength(item));
             default -> throw new IllegalStateException("an item has an unknown type");
         }
     }
@@ -391,6 +395,11 @@ public final class ShardQueueStore implements DataTypeStore {
     @Override
     public long usedBytes() {
         return memory.used.get();
+    }
+
+    /** Sets {@link QueueMemory#packedDepthMin}. */
+    void setPackedDepthMin(long depth) {
+        memory.packedDepthMin = depth;
     }
 
     /** The physical bytes of blocks. */
