@@ -125,6 +125,10 @@ final class PackedMessageChunk {
         return baseId(chunk) + RawMemory.getUnsignedShort(entry);
     }
 
+    static long publishedMillis(long chunk, long entry) {
+        return QueueMessageBlock.publishedMillis(chunk) + (RawMemory.getLong(entry) >>> MILLIS_SHIFT);
+    }
+
     /** The length of the message's block. */
     static int messageLength(long entry) {
         return QueueMessageBlock.HEADER_BYTES + bodyLength(entry);
@@ -172,7 +176,7 @@ final class PackedMessageChunk {
                 message,
                 id(chunk, entry),
                 QueueMessageBlock.queueNumber(chunk),
-                QueueMessageBlock.publishedMillis(chunk) + (header >>> MILLIS_SHIFT),
+                publishedMillis(chunk, entry),
                 (int) (header >>> MAX_DELIVERIES_SHIFT) & MAX_DELIVERIES_MAX,
                 /* payloadLength= */ 0,
                 QueueMessageBlock.priorityAndFlags(QueueMessageBlock.priority(chunk), (int) header >>> FLAGS_SHIFT));

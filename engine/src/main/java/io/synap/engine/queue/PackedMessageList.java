@@ -12,8 +12,8 @@ import java.util.function.LongConsumer;
  * the unpacked messages. The id ranges of the chunks do not overlap, and no chunk is empty.
  */
 final class PackedMessageList {
-    /** The number of messages whose freeing takes about as long as that of a chunk. */
-    private static final int MESSAGES_PER_FREED_CHUNK = 64;
+    /** The fewest messages of a full chunk, so that freeing keeps up with publishing at every size. */
+    private static final int MESSAGES_PER_FREED_CHUNK = PackedMessageChunk.BYTES / PackedMessageChunk.MESSAGE_BYTES_MAX;
 
     private final QueueMemory memory;
 
@@ -47,6 +47,11 @@ final class PackedMessageList {
     /** The lowest id; the list must not be empty. */
     long firstId() {
         return PackedMessageChunk.id(firstChunk, PackedMessageChunk.firstEntry(firstChunk));
+    }
+
+    /** When the message with the lowest id was published; the list must not be empty. */
+    long firstPublishedMillis() {
+        return PackedMessageChunk.publishedMillis(firstChunk, PackedMessageChunk.firstEntry(firstChunk));
     }
 
     /**
@@ -133,7 +138,8 @@ final class PackedMessageList {
     private boolean seek(long id) {
         if (cursorChunk == 0 || id < cursorId || id > PackedMessageChunk.lastId(cursorChunk)) {
             cursorChunk = floorChunk(id);
-            if (cursorChunk == 0) {
+            if (cursorChunk == 0 || id > PackedMessageChunk.lastId(cursorChunk)) {
+                cursorChunk = 0;
                 return false;
             }
             cursorEntry = PackedMessageChunk.firstEntry(cursorChunk);

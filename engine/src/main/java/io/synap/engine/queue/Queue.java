@@ -236,8 +236,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** When the oldest message that can be received was published, in milliseconds since 1970; 0 if there is none. */
     public long oldestReadyMillis() {
-        long oldest = backlog.ready().oldest();
-        return oldest == 0 ? 0 : QueueMessageBlock.publishedMillis(oldest);
+        return backlog.ready().oldestPublishedMillis();
     }
 
     /** The number of consumers with messages in flight. */

@@ -96,12 +96,38 @@ final class ReadyMessages {
         return oldest;
     }
 
+    /** When the oldest message was published; 0 if there is none. It unpacks nothing, so metrics may call it. */
+    long oldestPublishedMillis() {
+        long oldest = requeuedAtTail.isEmpty() ? 0 : messages.get(requeuedAtTail.firstMajor());
+        long oldestId = oldest == 0 ? Long.MAX_VALUE : QueueMessageBlock.id(oldest);
+        long millis = oldest == 0 ? 0 : QueueMessageBlock.publishedMillis(oldest);
+        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+            int priority = Integer.numberOfTrailingZeros(bits);
+            Level level = level(priority);
+            long message = firstUnpacked(priority, level);
+            if (message != 0 && QueueMessageBlock.id(message) < oldestId) {
+                oldestId = QueueMessageBlock.id(message);
+                millis = QueueMessageBlock.publishedMillis(message);
+            }
+            if (level.packed != null && level.packed.firstId() < oldestId) {
+                oldestId = level.packed.firstId();
+                millis = level.packed.firstPublishedMillis();
+            }
+        }
+        return millis;
+    }
+
     private long firstOfPriority(int priority) {
         Level level = level(priority);
         PackedMessageList packed = level.packed;
         if (packed != null && (level.head == 0 || packed.firstId() < QueueMessageBlock.id(level.head))) {
             placeUnpacked(packed.takeFirst(), packed, level);
         }
+        return firstUnpacked(priority, level);
+    }
+
+    /** The first message of a priority that has a block; 0 if there is none. */
+    private long firstUnpacked(int priority, Level level) {
         long head = level.head;
         if (level.outOfOrderCount == 0) {
             return head;

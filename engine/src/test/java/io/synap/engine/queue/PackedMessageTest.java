@@ -78,7 +78,11 @@ final class PackedMessageTest {
         }
         assertThat(packed.shard.digest()).isEqualTo(plain.shard.digest());
         assertRestoredCopyIsEqual(/* shuffles= */ false);
-        assertThat(packed.receiveIds("c", 1_000)).isEqualTo(plain.receiveIds("c", 1_000));
+        for (int i = 0; i < 100; i++) {
+            assertThat(packed.queue().oldestReadyMillis())
+                    .isEqualTo(plain.queue().oldestReadyMillis());
+            assertThat(packed.receiveIds("c", 10)).isEqualTo(plain.receiveIds("c", 10));
+        }
         assertThat(packed.shard.digest()).isEqualTo(plain.shard.digest());
     }
 
