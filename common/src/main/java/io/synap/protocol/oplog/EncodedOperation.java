@@ -71,6 +71,9 @@ public final class EncodedOperation {
         if (startsIncarnation(operation)) {
             return OperationType.INCARNATION_LEVEL;
         }
+        if (type == OperationType.ROOM_RESEAL && StreamOperationCodec.mergesFiles(operation)) {
+            return OperationType.HISTORY_MERGE_LEVEL;
+        }
         // Databases other than 0 need feature level 2.
         return Math.max(database(operation) != 0 ? 2 : 1, OperationType.featureLevel(type));
     }

@@ -133,7 +133,7 @@ public final class OperationType {
     /** Seal a room's oldest in-memory chunks into a history file. */
     public static final byte ROOM_SEAL = 45;
 
-    /** Replace a history file with a copy without the fields of removed events. */
+    /** Replace a history file with a copy without the fields of removed events, or merge several files. */
     public static final byte ROOM_RESEAL = 46;
 
     /**
@@ -245,6 +245,9 @@ public final class OperationType {
 
     /** The feature level from which a seal can include the last chunk of a room. */
     static final int LAST_CHUNK_SEAL_LEVEL = 8;
+
+    /** The feature level from which a reseal can merge history files. */
+    public static final int HISTORY_MERGE_LEVEL = 9;
 
     /** The feature level of added partitions, and of the compaction of existing events. */
     public static final int TOPIC_CHANGES_LEVEL = 8;

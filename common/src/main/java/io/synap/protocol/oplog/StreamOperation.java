@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *                 id (0-0: unchanged)
  * ROOM_SEAL       i64 epoch, i64 firstOffset (complemented if it includes the last chunk), i64 lastOffset, file
  * ROOM_RESEAL     i64 epoch, i64 firstOffset, source file, target file
+ *                 a merge: i64 epoch, i64 firstOffset (complemented), target file, i32 number of sources, files
  * file            the id of a history file: i64 high, i64 low
  * trim            u8 by (Trim.By; nothing follows NOTHING), u8 approximate, i64 bound, i64 number of the
  *                 bound if it is an id, i64 maximum number of events to remove (0: no limit)
@@ -231,5 +232,15 @@ public sealed interface StreamOperation extends Operation {
      * @param fileId the id of the copy
      */
     record Reseal(Bytes room, long epoch, long firstOffset, HistoryFileId source, HistoryFileId fileId)
+            implements StreamOperation {}
+
+    /**
+     * Replaces consecutive history files of a room with one that has their existing events. It is a form of the reseal,
+     * and needs feature level 9. It changes nothing unless the room has exactly these files in this order.
+     *
+     * @param firstOffset an offset that the first source covers
+     * @param fileId the id of the merged file
+     */
+    record Merge(Bytes room, long epoch, long firstOffset, List<HistoryFileId> sources, HistoryFileId fileId)
             implements StreamOperation {}
 }

@@ -5,6 +5,7 @@ import io.synap.protocol.oplog.StreamOperation.Append;
 import io.synap.protocol.oplog.StreamOperation.Configure;
 import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.oplog.StreamOperation.Field;
+import io.synap.protocol.oplog.StreamOperation.Merge;
 import io.synap.protocol.oplog.StreamOperation.Mode;
 import io.synap.protocol.oplog.StreamOperation.NewEvent;
 import io.synap.protocol.oplog.StreamOperation.Remove;
@@ -92,6 +93,7 @@ public final class StreamOperationCodec {
                 writeFileId(reseal.source(), writer);
                 writeFileId(reseal.fileId(), writer);
             }
+            case Merge merge -> writeMerge(merge, writer);
         }
         return writer.end();
     }
@@ -138,6 +140,32 @@ public final class StreamOperationCodec {
         long epoch = body.getLong();
         long first = body.getLong();
         return new Seal(room, epoch, first < 0 ? ~first : first, body.getLong(), readFileId(body), first < 0);
+    }
+
+    /** Whether a ROOM_RESEAL is a {@link Merge}. */
+    public static boolean mergesFiles(long operation) {
+        return RawMemory.getLong(EncodedOperation.valueAddress(operation) + Long.BYTES) < 0;
+    }
+
+    private static void writeMerge(Merge merge, OperationWriter writer) {
+        writer.begin(OperationType.ROOM_RESEAL, merge.room())
+                .putLong(merge.epoch())
+                .putLong(~merge.firstOffset());
+        writeFileId(merge.fileId(), writer);
+        writer.putInt(merge.sources().size());
+        merge.sources().forEach(source -> writeFileId(source, writer));
+    }
+
+    /** Reads a ROOM_RESEAL that {@linkplain #mergesFiles merges files}, from the start of its body. */
+    public static Merge readMerge(Bytes room, OperationBodyReader body) {
+        long epoch = body.getLong();
+        long firstOffset = ~body.getLong();
+        HistoryFileId fileId = readFileId(body);
+        List<HistoryFileId> sources = new ArrayList<>();
+        for (int left = body.getInt(); left > 0; left--) {
+            sources.add(readFileId(body));
+        }
+        return new Merge(room, epoch, firstOffset, sources, fileId);
     }
 
     private static void writeFileId(HistoryFileId fileId, OperationWriter writer) {
@@ -226,7 +254,9 @@ public final class StreamOperationCodec {
             case OperationType.ROOM_SEAL -> readSeal(room, body);
             // Resealing rewrites a history file. Fields: epoch, firstOffset, source file id, target file id.
             case OperationType.ROOM_RESEAL ->
-                new Reseal(room, body.getLong(), body.getLong(), readFileId(body), readFileId(body));
+                mergesFiles(operation)
+                        ? readMerge(room, body)
+                        : new Reseal(room, body.getLong(), body.getLong(), readFileId(body), readFileId(body));
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
     }

@@ -32,6 +32,12 @@ public interface HistoryFileStore {
     void addCopyWithErasedRanges(HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased);
 
     /**
+     * Adds a history file whose content is these ranges of other files, one after another. It is readable immediately.
+     * The store keeps the sources until the file is durable.
+     */
+    void addMerged(HistoryFileId fileId, List<HistoryFileRange> ranges);
+
+    /**
      * Increments a file's reference count for a room, a dead letter or an open image. Called after {@link #add} and
      * after each restore.
      */

@@ -12,6 +12,7 @@ import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamOperation.Merge;
 import io.synap.protocol.oplog.StreamOperation.Reseal;
 import io.synap.protocol.oplog.StreamOperation.Seal;
 import io.synap.protocol.oplog.StreamOperationCodec;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RoomSealExecutor {
     /** No chunk is added to a history file of this size, even if the operation requests it. */
-    private static final long CONTENT_BYTES_MAX = 64 << 20;
+    static final long CONTENT_BYTES_MAX = 64 << 20;
 
     /** The fields whose hashes an outline keeps, so that sealed events can still be found by them. */
     private static final int[] CAUSE_FIELDS = {
@@ -147,18 +148,23 @@ final class RoomSealExecutor {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        long firstOffset = body.getLong();
-        // A seal continues with its last offset and file id; a reseal with the source and target file ids.
-        boolean applied = EncodedOperation.type(operation) == OperationType.ROOM_SEAL
-                ? trySeal(room, firstOffset, body.getLong(), StreamOperationCodec.readFileId(body))
-                : tryReseal(
-                        room,
-                        firstOffset,
-                        StreamOperationCodec.readFileId(body),
-                        StreamOperationCodec.readFileId(body));
-        if (applied) {
+        if (tryExecute(room, operation)) {
             outcome.markApplied(room.epoch);
         }
+    }
+
+    /** Executes an operation whose epoch has been read. */
+    private boolean tryExecute(StreamRoom room, long operation) {
+        // A seal continues with its offsets and file id; a reseal with its offset and the source and target file ids.
+        if (EncodedOperation.type(operation) == OperationType.ROOM_SEAL) {
+            return trySeal(room, body.getLong(), body.getLong(), StreamOperationCodec.readFileId(body));
+        }
+        if (StreamOperationCodec.mergesFiles(operation)) {
+            Merge merge = StreamOperationCodec.readMerge(Bytes.of(room.name()), body.wrap(operation));
+            return RoomMergeExecutor.tryMerge(room, merge, fileTable, chunks.largeValues);
+        }
+        return tryReseal(
+                room, body.getLong(), StreamOperationCodec.readFileId(body), StreamOperationCodec.readFileId(body));
     }
 
     /**

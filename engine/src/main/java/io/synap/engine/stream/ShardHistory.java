@@ -1,9 +1,11 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.tiering.HistoryMergePolicy;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.StreamOperation.Merge;
 import io.synap.protocol.oplog.StreamOperation.Reseal;
 import io.synap.protocol.oplog.StreamOperation.Seal;
 import io.synap.protocol.tiering.HistoryFileCacheMissException;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -22,20 +25,26 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Sealing moves the fields of a room's oldest chunks to a history file in the {@link #store}, and keeps an outline
  * of each event in memory: its offset, id, time and size. Operations need only outlines, so the state never depends on
- * the store. Resealing rewrites a file to erase the fields of removed events.
+ * the store. Resealing rewrites a file to erase the fields of removed events, and merging joins small files.
  */
 public final class ShardHistory {
     /** The minimum size of the events in a regular history file. */
     public static final int FILE_BYTES_MIN = 256 << 10;
 
-    /** The minimum size of the events in a small history file, which is written only when memory is full. */
-    static final int SMALL_FILE_BYTES_MIN = 4 << 10;
+    /**
+     * The minimum size of the events in a small history file, which is written only when memory is full. With their
+     * chunk, they take twice the memory of their outline.
+     */
+    static final int SMALL_FILE_BYTES_MIN = 768;
 
     /** A history file ends with the chunk that reaches this size. */
     public static final int FILE_BYTES_MAX = 4 << 20;
 
     /** A placeholder target for checking whether a reseal is due, without executing it. */
     private static final HistoryFileId ANY_FILE = new HistoryFileId(0, 0);
+
+    /** A merge, and the database of its room. */
+    public record PlannedMerge(int database, Merge operation) {}
 
     private final ShardStreamStore streamStore;
     private final ShardHistoryFileTable fileTable;
@@ -179,6 +188,20 @@ public final class ShardHistory {
             Predicate<HistoryFileId> isReadable,
             HistoryFileId fileId) {
         return RoomSealExecutor.planReseal(room, isDue, isReadable, fileId);
+    }
+
+    /** Whether {@link #planMerges} may find a merge; false is certain. Thread-safe. */
+    public boolean hasMergeable(HistoryMergePolicy policy) {
+        return fileTable.merges.hasCandidates(policy);
+    }
+
+    /**
+     * Examines a few of the rooms that have got small files, and returns their merges. A merge that is not executed is
+     * planned again later. A file that cannot be read is part of none.
+     */
+    public List<PlannedMerge> planMerges(
+            HistoryMergePolicy policy, Predicate<HistoryFileId> isReadable, Supplier<HistoryFileId> fileIds) {
+        return fileTable.merges.plan(policy, isReadable, fileIds);
     }
 
     /** Whether another room of this shard, such as a copy, also refers to a file of this room. */

@@ -10,8 +10,10 @@ import io.synap.engine.tiering.SealedCauseIndex;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.tiering.HistoryFileId;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,9 @@ final class ShardHistoryFileTable {
     /** The rooms that may need a seal or reseal. */
     final SealCandidates<StreamRoom> candidates =
             new SealCandidates<>(this::sealableBytes, RoomSealExecutor::fillsRegularFile, this::isAboveLimit);
+
+    /** The rooms that may have small files to merge. */
+    final RoomMergePlanner merges = new RoomMergePlanner();
 
     final SingleWriterCounter fileCount = new SingleWriterCounter();
     final SingleWriterCounter events = new SingleWriterCounter();
@@ -82,10 +87,28 @@ final class ShardHistoryFileTable {
 
     /** Appends a history file to its room. */
     void add(StreamRoom room, SealedHistoryFile file) {
-        references.retain(file.id(), file.contentLength());
         RoomHistoryFiles files = room.historyFiles == null ? new RoomHistoryFiles() : room.historyFiles;
         room.historyFiles = files;
         files.add(file);
+        onAdded(room, file);
+        if (file.bytes() < ShardHistory.FILE_BYTES_MIN) {
+            merges.add(room, file);
+        }
+    }
+
+    /** Replaces this many consecutive files of a room, from an index on, with the result of their merge. */
+    void replace(StreamRoom room, int index, int count, SealedHistoryFile merged) {
+        RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
+        List<SealedHistoryFile> sources =
+                IntStream.range(index, index + count).mapToObj(files::get).toList();
+        files.replace(index, count, merged);
+        sources.forEach(source -> onRemoved(room, source));
+        onAdded(room, merged);
+        merges.add(room, merged);
+    }
+
+    private void onAdded(StreamRoom room, SealedHistoryFile file) {
+        references.retain(file.id(), file.contentLength());
         units.add(file);
         causes.add(room, file);
         updateCounters(room, file, 1);
@@ -98,7 +121,14 @@ final class ShardHistoryFileTable {
     void remove(StreamRoom room, SealedHistoryFile file) {
         RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
         files.remove(file);
-        room.historyFiles = files.size() == 0 ? null : files;
+        if (files.size() == 0) {
+            room.historyFiles = null;
+            merges.remove(room);
+        }
+        onRemoved(room, file);
+    }
+
+    private void onRemoved(StreamRoom room, SealedHistoryFile file) {
         causes.remove(file);
         updateCounters(room, file, -1);
         references.release(file.id());
@@ -197,6 +227,7 @@ final class ShardHistoryFileTable {
         references.clear();
         causes.clear();
         candidates.clear();
+        merges.clear();
         retiredFiles.clear();
         fileCount.reset();
         events.reset();

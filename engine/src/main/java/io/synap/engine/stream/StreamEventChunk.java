@@ -41,7 +41,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     static final int HEADER_BYTES = 24;
     private static final int BLOCK_BYTES_MIN = 192;
     private static final int BLOCK_BYTES_MAX = 32_736;
-    private static final int APPENDED_BYTES_MAX = BLOCK_BYTES_MAX - HEADER_BYTES;
+    static final int APPENDED_BYTES_MAX = BLOCK_BYTES_MAX - HEADER_BYTES;
 
     final StreamRoom room;
     final long baseOffset;

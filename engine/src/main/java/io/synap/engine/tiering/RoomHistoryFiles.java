@@ -143,6 +143,20 @@ public final class RoomHistoryFiles {
         }
     }
 
+    /** Replaces this many consecutive files from an index on with one file. */
+    public void replace(int index, int count, SealedHistoryFile merged) {
+        merged.firstChunk = get(index).firstChunk;
+        for (int at = index; at < index + count; at++) {
+            updateTotals(get(at), -1);
+        }
+        files.subList(firstIndex + index + 1, firstIndex + index + count).clear();
+        files.set(firstIndex + index, merged);
+        updateTotals(merged, 1);
+        for (int at = index + 1; at < size(); at++) {
+            get(at).firstChunk = get(at - 1).firstChunk + get(at - 1).chunkCount;
+        }
+    }
+
     private void updateTotals(SealedHistoryFile file, int sign) {
         length += (long) sign * file.count;
         bytes += sign * file.bytes;

@@ -10,6 +10,10 @@ import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.StreamOperationCodec;
 import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.tiering.HistoryFileId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * The in-memory description of a history file, which stores the fields of consecutive chunks of a room. Confined to its
@@ -96,6 +100,11 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         this.contentLength = contentLength;
         this.layout = layout;
         this.outline = outline;
+    }
+
+    /** Whether files with this many events and chunks in all can be merged. A merge at most splits each chunk in two. */
+    public static boolean canMerge(long events, long chunks) {
+        return events <= EVENTS_MAX && 2 * chunks <= CHUNKS_MAX;
     }
 
     public HistoryFileId id() {
@@ -240,6 +249,16 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     /** An entry of the table of causes. */
     long cause(int at) {
         return RawMemory.getLong(causeAddress(at));
+    }
+
+    /** Returns the {@link #causeKey keys} in the table of causes, by the index of their event. */
+    public Map<Integer, List<Long>> causeKeys() {
+        Map<Integer, List<Long>> keys = new HashMap<>();
+        for (int at = 0; at < layout.causes(); at++) {
+            keys.computeIfAbsent((int) (cause(at) & INDEX_MASK), _ -> new ArrayList<>())
+                    .add(cause(at) & ~INDEX_MASK);
+        }
+        return keys;
     }
 
     long causeAddress(int at) {

@@ -7,6 +7,7 @@ import io.synap.protocol.tiering.HistoryFileCacheMissException;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
 import io.synap.protocol.tiering.HistoryFileStore;
+import java.io.ByteArrayOutputStream;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,6 +26,7 @@ final class InMemoryRunStore implements HistoryFileStore {
 
     final Map<HistoryFileId, byte[]> files = new HashMap<>();
     final Map<HistoryFileId, Integer> references = new HashMap<>();
+    long mergedBytes;
     int reads;
     int misses;
 
@@ -52,6 +54,14 @@ final class InMemoryRunStore implements HistoryFileStore {
             Arrays.fill(content, range.position(), end, (byte) 0);
         }
         assertThat(files.put(fileId, content)).isNull();
+    }
+
+    @Override
+    public void addMerged(HistoryFileId fileId, List<HistoryFileRange> ranges) {
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        ranges.forEach(range -> content.write(file(range.fileId()), range.position(), range.length()));
+        mergedBytes += content.size();
+        assertThat(files.put(fileId, content.toByteArray())).isNull();
     }
 
     @Override

@@ -110,7 +110,8 @@ final class RoomReferenceModel {
                 }
             }
             case StreamOperation.Seal _ -> throw new IllegalArgumentException("the model seals nothing");
-            case StreamOperation.Reseal _ -> throw new IllegalArgumentException("the model seals nothing");
+            case StreamOperation.Reseal _, StreamOperation.Merge _ ->
+                throw new IllegalArgumentException("the model seals nothing");
             case SetId set -> {
                 if (exists(room)) {
                     setId(set, Objects.requireNonNull(room));

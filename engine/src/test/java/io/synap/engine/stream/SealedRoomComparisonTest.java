@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.RandomTestSeed;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.tiering.HistoryMergePolicy;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.Operation;
@@ -32,22 +33,35 @@ final class SealedRoomComparisonTest {
 
     @Test
     void streamsOffloadedToDiskGiveSameRepliesAsInMemoryStreams() throws IOException {
-        compare(3);
+        compare(3, /* merges= */ false);
+    }
+
+    @Test
+    void streamsWithMergedFilesGiveSameRepliesAsInMemoryStreams() throws IOException {
+        compare(3, /* merges= */ true);
+        assertThat(reached).containsKey("merge");
+    }
+
+    @Test
+    @Tag("nightly")
+    void streamsWithMergedFilesGiveSameRepliesAsInMemoryStreamsOverSixtyRandomRuns() throws IOException {
+        compare(60, /* merges= */ true);
+        assertThat(reached).containsKeys("merge", "reseal", "sealed dead letter", "copied run");
     }
 
     @Test
     @Tag("nightly")
     void streamsOffloadedToDiskGiveSameRepliesAsInMemoryStreamsOverSixtyRandomRuns() throws IOException {
-        compare(60);
+        compare(60, /* merges= */ false);
         assertThat(reached).containsKeys("seal", "reseal", "sealed dead letter", "copied run", "miss");
     }
 
-    private void compare(int rounds) throws IOException {
+    private void compare(int rounds, boolean merges) throws IOException {
         SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < rounds; round++) {
             try (SealedRoomFixture plain = new SealedRoomFixture(random.nextLong());
                     SealedRoomFixture sealed = new SealedRoomFixture(random.nextLong())) {
-                new History(random, plain, sealed).check();
+                new History(random, plain, sealed, merges).check();
             }
         }
         assertThat(reached).containsKeys("seal", "miss");
@@ -65,7 +79,11 @@ final class SealedRoomComparisonTest {
         private final SealedRoomFixture sealed;
         private final RandomRoomOperations general;
 
-        History(SplittableRandom random, SealedRoomFixture plain, SealedRoomFixture sealed) {
+        /** Whether rooms are sealed whole and merged. That moves the limits of chunks, which approximate trims show. */
+        private final boolean merges;
+
+        History(SplittableRandom random, SealedRoomFixture plain, SealedRoomFixture sealed, boolean merges) {
+            this.merges = merges;
             this.random = random;
             this.plain = plain;
             this.sealed = sealed;
@@ -135,6 +153,9 @@ final class SealedRoomComparisonTest {
                 sealed.rooms.now = general.now;
                 String name = "r" + random.nextInt(ROOMS);
                 step(name);
+                if (merges) {
+                    sealAndMerge(name);
+                }
                 if (random.nextInt(4) == 0) {
                     var _ = sealed.rooms.shard.reclaimMemory();
                 }
@@ -168,6 +189,24 @@ final class SealedRoomComparisonTest {
             }
         }
 
+        private void sealAndMerge(String name) {
+            if (sealed.rooms.find(name) != null && random.nextBoolean()) {
+                reach("seal", sealed.sealWhole(name));
+            }
+            if (random.nextInt(10) == 0) {
+                reach(
+                        "merge",
+                        sealed.merge(random.nextBoolean() ? HistoryMergePolicy.EAGER : HistoryMergePolicy.LAZY) > 0);
+            }
+        }
+
+        private static boolean trimsApproximately(Operation operation) {
+            return (operation instanceof StreamOperation.TrimRoom trim
+                            && trim.trim().approximate())
+                    || (operation instanceof StreamOperation.Append append
+                            && append.trim().approximate());
+        }
+
         private void copyOrRename(String from, String to) {
             Bytes target = RoomEngineFixture.name(to);
             applyToBoth(new StreamOperation.Delete(target));
@@ -187,6 +226,9 @@ final class SealedRoomComparisonTest {
         }
 
         private void applyToBoth(Operation given) {
+            if (merges && trimsApproximately(given)) {
+                return;
+            }
             Operation operation = given instanceof StreamOperation.Remove remove ? sparingTheLast(remove) : given;
             byte[] bytes = SealedRoomFixture.encoded(operation);
             var _ = sealed.store.loading(() -> {
@@ -246,7 +288,7 @@ final class SealedRoomComparisonTest {
                         List.of(
                                 room.length(),
                                 room.bytes(),
-                                room.chunkCount(),
+                                merges ? 0 : room.chunkCount(),
                                 room.firstOffset(),
                                 room.trimmedTo(),
                                 room.retentionDeadline),

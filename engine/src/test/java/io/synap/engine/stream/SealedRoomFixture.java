@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.stream.RoomEngineFixture.Seen;
+import io.synap.engine.tiering.HistoryMergePolicy;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.EncodedOperation;
@@ -91,6 +92,27 @@ final class SealedRoomFixture implements AutoCloseable {
             }
         }
         assertThat(history.resealable()).isEmpty();
+        return count;
+    }
+
+    /** Seals all events of a room that are in memory. */
+    boolean sealWhole(String name) {
+        StreamRoom room = rooms.room(name);
+        return room.unsealedBytes() > 0
+                && apply(history.wholeRoomSeal(room, nextRun())).applied();
+    }
+
+    /** Executes the merges that are due; returns their number. */
+    int merge(HistoryMergePolicy policy) {
+        int count = 0;
+        while (history.hasMergeable(policy)) {
+            for (ShardHistory.PlannedMerge plan : history.planMerges(policy, _ -> true, this::nextRun)) {
+                byte[] operation = encoded(plan.operation());
+                with(operation, address -> EncodedOperation.setDatabase(address, plan.database()));
+                assertThat(apply(operation, OperationResultSink.NONE).applied()).isTrue();
+                assertThat(count++).isLessThan(10_000);
+            }
+        }
         return count;
     }
 

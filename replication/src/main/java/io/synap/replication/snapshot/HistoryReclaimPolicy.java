@@ -48,6 +48,7 @@ final class HistoryReclaimPolicy {
         boolean urgent = mustTrimLog
                 || historyFiles.isFull()
                 || !historyFiles.hasSpareInodes()
+                || historyFiles.hasManyReleasedFiles()
                 || reclaimableBytes > historyFiles.spareDiskBytes();
         long pauseNanosMin = (urgent ? URGENT_PAUSE_NANOS : PAUSE_NANOS) + snapshotBytes * PAUSE_NANOS_PER_BYTE;
         if ((reclaimableBytes == 0 && !mustTrimLog) || pauseNanos < pauseNanosMin) {

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>Files are immutable. To erase events, a <em>reseal</em> copies a source file to a new id, with zeros in the erased
- * ranges.
+ * ranges. A merge is a reseal that copies the ranges of several files, one after another.
  *
  * <p>Failed writes are retried, and too many unwritten bytes apply backpressure to replay. A missing or damaged file
  * fails only the reads that need it, and is listed by {@link #missingOrDamagedFiles} for repair.
@@ -65,6 +65,12 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** By default, ext4 has an inode for each 16 KiB. Half of them are left to the log, snapshots and other files. */
     private static final long DISK_BYTES_PER_FILE = 32 << 10;
+
+    /** Each file takes about 400 bytes of heap, so this many get less than half of it. */
+    private static final long HEAP_FILES_MAX = Runtime.getRuntime().maxMemory() / 900;
+
+    /** Released files may take this fraction of {@link #filesMax}. More are added until two snapshots have ended. */
+    private static final int RELEASED_FILES_DIVISOR = 8;
 
     private static final long STALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long POLL_MILLIS = 100;
@@ -153,6 +159,12 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         flusher.start();
     }
 
+    @Override
+    public void addMerged(HistoryFileId fileId, List<HistoryFileRange> ranges) {
+        table.enqueueMerge(fileId, ranges);
+        flusher.start();
+    }
+
     /** Adds a stream's reference to a file, and notifies the listeners if the file is missing or damaged. */
     @Override
     public void retain(HistoryFileId fileId, int length) {
@@ -234,10 +246,23 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         return spareDiskBytes() > 0 && !table.isFailing();
     }
 
-    /** Whether small files may be added. Java cannot count inodes, so they are estimated from the size of the disk. */
-    public boolean hasSpareInodes() {
+    /**
+     * The number of files at which no small file is added. Each takes heap and an inode. Java cannot count inodes, so
+     * they are estimated from the size of the disk.
+     */
+    public long filesMax() {
         long totalBytes = flusher.totalBytes();
-        return totalBytes == 0 || table.size() < totalBytes / DISK_BYTES_PER_FILE;
+        return totalBytes == 0 ? HEAP_FILES_MAX : Math.min(HEAP_FILES_MAX, totalBytes / DISK_BYTES_PER_FILE);
+    }
+
+    /** Whether small files may be added. The files that wait to be written or deleted count too. */
+    public boolean hasSpareInodes() {
+        return table.size() < filesMax();
+    }
+
+    /** Whether so many files wait for their deletion, as the sources of merges do, that snapshots must free them. */
+    public boolean hasManyReleasedFiles() {
+        return table.releasedCount() > filesMax() / RELEASED_FILES_DIVISOR;
     }
 
     /** Reports whether other members' full disks have stopped history from growing. This store then cleans up too. */
@@ -357,9 +382,19 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         return table.fileBytes(fileId);
     }
 
+    /** The uncompressed size of a history file; 0 if it is not known. */
+    public int contentLength(HistoryFileId fileId) {
+        return table.contentLength(fileId);
+    }
+
     /** Whether the file is durable and not known to be damaged. */
     public boolean isStored(HistoryFileId fileId) {
         return table.stateMatches(fileId, HistoryFileState::isStored);
+    }
+
+    /** Whether the file is stored or waits to be written, and neither it nor a source is known to be damaged. */
+    public boolean isReadable(HistoryFileId fileId) {
+        return table.stateMatches(fileId, state -> !state.isUnreadable());
     }
 
     /** Whether several shards refer to the file. */
@@ -506,7 +541,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
                 sink.accept(id, content.address(), state.length);
                 return true;
             }
-            return state.source != null && new ResealReader(table, loader, stopped).copy(state, sink);
+            return state.copy != null && new ResealReader(table, loader, stopped).copy(state, sink);
         } finally {
             table.unpin(state);
         }

@@ -33,6 +33,9 @@ final class HistoryFileFlusher {
      */
     private static final int THREADS = 3;
 
+    /** Merges release a file for each one that is written, so a step deletes more than all threads write meanwhile. */
+    private static final int DELETIONS_PER_STEP = 256;
+
     /** A step of the scan verifies this fraction of the remaining files, so a million files take about a day. */
     private static final int SCAN_DIVISOR = 16_384;
 
@@ -113,12 +116,16 @@ final class HistoryFileFlusher {
         }
     }
 
-    /** Deletes at most one file, and writes at most one batch; returns whether anything was done. */
+    /** Deletes at most one batch of files, and writes at most one batch; returns whether anything was done. */
     boolean step() {
         if (!started.get()) {
             return false;
         }
-        boolean deleted = deleteNext();
+        int deletions = 0;
+        while (deletions < DELETIONS_PER_STEP && deleteNext()) {
+            deletions++;
+        }
+        boolean deleted = deletions > 0;
         boolean wrote = writeNext();
         if (deleted || wrote) {
             measureDisk();

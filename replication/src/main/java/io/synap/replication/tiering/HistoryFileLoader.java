@@ -11,9 +11,9 @@ import io.synap.protocol.tiering.HistoryFileStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -138,7 +138,7 @@ final class HistoryFileLoader {
         private final CompletableFuture<HistoryFileStore.Pin> result;
         private final Set<HistoryFileId> repairAttempted;
         private final Map<HistoryFileState, BitSet> neededBlocks = new LinkedHashMap<>();
-        private final List<HistoryFileState> pinnedFiles = new ArrayList<>();
+        private final Set<HistoryFileState> pinnedFiles = new LinkedHashSet<>();
         private final List<BlockCache.Block> pinnedBlocks = new ArrayList<>();
 
         Load(
@@ -178,13 +178,9 @@ final class HistoryFileLoader {
 
         /** Pins the files, and determines the blocks that the ranges need. Returns the total size of those blocks. */
         private long pinFilesAndFindBlocks() {
-            Map<HistoryFileId, BitSet> blocksByFile = new HashMap<>();
             for (HistoryFileRange range : ranges) {
                 if (range.length() > 0) {
-                    int last = (range.position() + range.length() - 1) / BLOCK_BYTES;
-                    blocksByFile
-                            .computeIfAbsent(range.fileId(), this::pinFileAndGetBlockSet)
-                            .set(range.position() / BLOCK_BYTES, last + 1);
+                    table.pinForReading(range, pinnedFiles, neededBlocks);
                 }
             }
             long bytes = 0;
@@ -194,15 +190,6 @@ final class HistoryFileLoader {
                 bytes += fileLength == HistoryFileState.UNKNOWN_LENGTH ? blockBytes : Math.min(blockBytes, fileLength);
             }
             return bytes;
-        }
-
-        /**
-         * Pins a file, and returns the set that collects its needed blocks. If the content is still in memory, the set
-         * is a throwaway.
-         */
-        private BitSet pinFileAndGetBlockSet(HistoryFileId id) {
-            HistoryFileState fileOnDisk = table.pinForReading(id, pinnedFiles);
-            return fileOnDisk == null ? new BitSet() : neededBlocks.computeIfAbsent(fileOnDisk, _ -> new BitSet());
         }
 
         /** Pins all blocks or none, so that waiting loads take no memory. */

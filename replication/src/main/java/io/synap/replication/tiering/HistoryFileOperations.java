@@ -2,16 +2,14 @@ package io.synap.replication.tiering;
 
 import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
-import io.synap.protocol.tiering.HistoryFileRange;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileHandle;
-import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.slf4j.Logger;
@@ -20,10 +18,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Writes, installs, verifies and deletes history files (immutable files of older stream events), and records the
  * results in the {@link HistoryFileTable}. A reseal erases events by copying a source file to another id, with zeros in
- * the erased ranges. A pinned file is not deleted or freed. Thread-safe; all methods block.
+ * the erased ranges, or merges several files. A pinned file is not deleted or freed. Thread-safe; all methods block.
  */
 final class HistoryFileOperations {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryFileOperations.class);
+
+    /** A file that has its final name, which is not durable yet. */
+    private record Written(HistoryFileState state, long bytes, boolean damaged) {}
 
     private final HistoryFolder folder;
     private final FileStore files;
@@ -39,48 +40,52 @@ final class HistoryFileOperations {
         this.onUnavailable = onUnavailable;
     }
 
-    /** Writes claimed files durably: one reseal, or files from memory, which share an fsync of the folder. */
+    /** Writes claimed files durably. They share an fsync of the folder. */
     void write(List<HistoryFileState> batch) throws IOException {
-        HistoryFileState source = batch.getFirst().source;
-        if (source != null) {
-            writeReseal(batch.getFirst(), source);
-            return;
+        List<Written> written = new ArrayList<>();
+        for (HistoryFileState state : batch) {
+            HistoryFileCopy copy = state.copy;
+            if (copy != null) {
+                writeReseal(state, copy, written);
+            } else {
+                long content = Objects.requireNonNull(state.content).address();
+                long bytes = writeBlocks(state, block -> content + (long) block * BLOCK_BYTES);
+                written.add(new Written(state, bytes, /* damaged= */ false));
+            }
         }
-        long[] fileBytes = new long[batch.size()];
-        for (int i = 0; i < batch.size(); i++) {
-            long content = Objects.requireNonNull(batch.get(i).content).address();
-            fileBytes[i] = writeBlocks(batch.get(i), block -> content + (long) block * BLOCK_BYTES);
+        if (!written.isEmpty()) {
+            folder.sync();
         }
-        folder.sync();
-        for (int i = 0; i < batch.size(); i++) {
-            table.markStored(batch.get(i), fileBytes[i], /* damaged= */ false);
+        written.forEach(file -> table.markStored(file.state, file.bytes, file.damaged));
+        if (written.stream().anyMatch(Written::damaged)) {
+            onUnavailable.run();
         }
     }
 
-    private void writeReseal(HistoryFileState state, HistoryFileState source) throws IOException {
-        try (HistoryFileReader reader = folder.open(source.id, state.length);
-                ErasedBlocks blocks = new ErasedBlocks(reader, state.erased)) {
+    /** Writes a reseal and adds it to the list, or abandons it if all its sources are lost. */
+    private void writeReseal(HistoryFileState state, HistoryFileCopy copy, List<Written> written) throws IOException {
+        try (ResealBlockSource blocks = new ResealBlockSource(folder, copy, state.length)) {
             long bytes = writeBlocks(state, blocks);
-            folder.sync();
-            table.markStored(state, bytes, blocks.unreadableBlocks > 0);
-            if (blocks.unreadableBlocks > 0) {
+            written.add(new Written(state, bytes, blocks.unreadableBlocks() > 0));
+            if (blocks.unreadableBlocks() > 0) {
                 LOG.error(
                         "{} lacks {} because of corruption in {}",
                         folder.path(state.id),
-                        Plural.of(blocks.unreadableBlocks, "block"),
-                        folder.path(source.id));
-                onUnavailable.run();
+                        Plural.of(blocks.unreadableBlocks(), "block"),
+                        blocks.damagedSources().stream().map(folder::path).toList());
             }
         } catch (CorruptDataException | MissingHistoryFileException e) {
             LOG.error("{} cannot be written, because {}", folder.path(state.id), e.getMessage());
             table.abandonReseal(state);
             onUnavailable.run();
         } catch (IOException e) {
-            // Verify the source. If it caused the failure, a repair can fetch the resealed file instead.
-            try {
-                var _ = verify(source.id);
-            } catch (IOException sourceFailure) {
-                e.addSuppressed(sourceFailure);
+            // Verify the sources. If one caused the failure, a repair can fetch the resealed file instead.
+            for (HistoryFileState source : copy.sources()) {
+                try {
+                    var _ = verify(source.id);
+                } catch (IOException sourceFailure) {
+                    e.addSuppressed(sourceFailure);
+                }
             }
             throw e;
         }
@@ -203,63 +208,6 @@ final class HistoryFileOperations {
     private void deleteIfExists(Path file) throws IOException {
         if (files.exists(file)) {
             files.delete(file);
-        }
-    }
-
-    /**
-     * The blocks of a source file, with zeros in the erased ranges. A damaged block stays unreadable, and does not
-     * affect other blocks.
-     */
-    private static final class ErasedBlocks implements HistoryFileWriter.BlockSource, AutoCloseable {
-        private final HistoryFileReader source;
-        private final List<HistoryFileRange> erased;
-        private final FileIoBuffer buffer = new FileIoBuffer(BLOCK_BYTES);
-        private int nextRange;
-        private int unreadableBlocks;
-
-        ErasedBlocks(HistoryFileReader source, List<HistoryFileRange> erased) {
-            this.source = source;
-            this.erased = erased;
-        }
-
-        @Override
-        public long address(int block) throws IOException {
-            boolean damaged = false;
-            try {
-                source.readBlock(block, buffer.address());
-            } catch (CorruptDataException e) {
-                damaged = true;
-            }
-            int length = HistoryFileFormat.blockLength(source.length(), block);
-            // Damage does not matter if the whole block is erased.
-            if (erase(block * BLOCK_BYTES, length) < length && damaged) {
-                unreadableBlocks++;
-                return UNREADABLE;
-            }
-            return buffer.address();
-        }
-
-        /** Zeroes the erased ranges within a block, and returns the number of erased bytes. */
-        private int erase(int start, int length) {
-            int end = start + length;
-            int bytes = 0;
-            for (; nextRange < erased.size() && erased.get(nextRange).position() < end; nextRange++) {
-                HistoryFileRange range = erased.get(nextRange);
-                int from = Math.max(start, range.position());
-                int to = Math.min(end, range.position() + range.length());
-                RawMemory.fill(buffer.address() + from - start, to - from, (byte) 0);
-                bytes += to - from;
-                // The range continues in the next block, so it stays the current range.
-                if (range.position() + range.length() > end) {
-                    break;
-                }
-            }
-            return bytes;
-        }
-
-        @Override
-        public void close() {
-            buffer.close();
         }
     }
 }

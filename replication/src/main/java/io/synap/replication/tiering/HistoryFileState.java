@@ -1,15 +1,14 @@
 package io.synap.replication.tiering;
 
 import io.synap.protocol.tiering.HistoryFileId;
-import io.synap.protocol.tiering.HistoryFileRange;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The bookkeeping for one history file, an immutable file of older stream events. A file is "unwritten" until it is
- * durable; its bytes then come from {@link #content} or, for a reseal, from {@link #source}. A reseal is a copy of
- * another file with some ranges erased. A file is "released" when no stream or migration needs it.
+ * durable; its bytes then come from {@link #content} or, for a reseal, from the sources of its {@link #copy}. A reseal
+ * copies another file with some ranges erased, or merges several files. A file is "released" when no stream or migration needs it.
  *
  * <p>Guarded by the {@link HistoryFileTable}. While the file is pinned, its content and source do not change.
  */
@@ -34,11 +33,9 @@ final class HistoryFileState {
 
     HistoryFileBufferPool.@Nullable Buffer content;
 
-    /** The file that a reseal copies, except for the {@link #erased} ranges. */
+    /** The parts of other files that a reseal copies. */
     @Nullable
-    HistoryFileState source;
-
-    List<HistoryFileRange> erased = List.of();
+    HistoryFileCopy copy;
 
     @Nullable
     IOException writeFailure;
@@ -70,10 +67,15 @@ final class HistoryFileState {
     }
 
     /**
-     * Whether the content is neither in memory nor intact on disk. An unwritten reseal is unreadable if its source is.
+     * Whether the content is neither in memory nor intact on disk. An unwritten reseal is unreadable if a source is.
      */
     boolean isUnreadable() {
-        return unwritten ? source != null && source.isUnreadable() : !isStored();
+        return unwritten ? sources().stream().anyMatch(HistoryFileState::isUnreadable) : !isStored();
+    }
+
+    /** The files that a reseal copies; none for other files. */
+    List<HistoryFileState> sources() {
+        return copy == null ? List.of() : copy.sources();
     }
 
     boolean isReleased() {

@@ -5,6 +5,7 @@ import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Four counters keep a file alive: references by streams, reservations by incoming shard migrations, holds by
  * transfers and reseals, and pins by I/O in flight. A file without references and reservations is "released". A reseal
- * is a copy of a source file with some ranges erased; until it is written, reads use the source.
+ * copies a source file with some ranges erased, or merges several; until it is written, reads use the sources.
  *
  * <p>Each snapshot gets an increasing serial number when it begins. A file that was released before that is referenced
  * neither by the snapshot nor by the log after it. Recovery can use either of the two snapshots in the manifest, so a
@@ -101,17 +102,25 @@ final class HistoryFileTable {
 
     /** Queues a reseal: a copy of the source file with these ranges erased. */
     synchronized void enqueueReseal(HistoryFileId id, HistoryFileId source, int length, List<HistoryFileRange> erased) {
-        HistoryFileState sourceState = getOrCreate(source);
-        // A replay of this operation after a restart would read the source, so recovery requires that file.
-        sourceState.readByReplay = true;
+        enqueueCopy(id, length, HistoryFileCopy.erasing(getOrCreate(source), length, erased));
+    }
+
+    /** Queues a reseal that consists of these ranges. */
+    synchronized void enqueueMerge(HistoryFileId id, List<HistoryFileRange> ranges) {
+        int length = ranges.stream().mapToInt(HistoryFileRange::length).sum();
+        enqueueCopy(id, length, HistoryFileCopy.merging(ranges, this::getOrCreate));
+    }
+
+    private void enqueueCopy(HistoryFileId id, int length, HistoryFileCopy copy) {
+        // A replay of this operation after a restart would read the sources, so recovery requires those files.
+        copy.sources().forEach(source -> source.readByReplay = true);
         if (!closed && !markAddedByReplayIfPresent(id)) {
             HistoryFileState state = getOrCreate(id);
-            sourceState.holds++;
-            state.source = sourceState;
-            state.erased = List.copyOf(erased);
+            copy.sources().forEach(source -> source.holds++);
+            state.copy = copy;
             enqueue(state, length);
         }
-        reclassify(sourceState);
+        copy.sources().forEach(this::reclassify);
     }
 
     /**
@@ -137,50 +146,62 @@ final class HistoryFileTable {
      * miss.
      */
     synchronized boolean tryReadFromMemory(HistoryFileId id, int position, int length, long target) {
-        for (HistoryFileState state = states.get(id); state != null; state = state.source) {
-            if (state.content != null) {
-                Objects.checkFromIndexSize(position, length, state.length);
-                RawMemory.copy(state.content.address() + position, target, length);
-            } else if (!cache.read(state.id, position, length, target)) {
-                continue;
-            }
-            cacheHits++;
+        HistoryFileState state = states.get(id);
+        boolean isHit = state != null && tryRead(state, position, length, target);
+        cacheHits += isHit ? 1 : 0;
+        cacheMisses += isHit ? 0 : 1;
+        return isHit;
+    }
+
+    private boolean tryRead(HistoryFileState state, int position, int length, long target) {
+        if (state.content != null) {
+            Objects.checkFromIndexSize(position, length, state.length);
+            RawMemory.copy(state.content.address() + position, target, length);
             return true;
         }
-        cacheMisses++;
-        return false;
+        if (cache.read(state.id, position, length, target)) {
+            return true;
+        }
+        if (state.copy == null) {
+            return false;
+        }
+        RawMemory.fill(target, length, (byte) 0);
+        for (HistoryFileCopy.Part part : state.copy.partsWithin(position, length)) {
+            if (!tryRead(part.source(), part.sourcePosition(), part.length(), target + part.position() - position)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**
-     * Pins a file, and the reseal sources that its reads depend on.
+     * Pins the file of a range, and the reseal sources that a read of the range depends on.
      *
-     * @param pinned receives the files that the caller must unpin
-     * @return the file on disk that has the content; null if the content is in memory
+     * @param pinned the files that the caller has pinned and must unpin, to which this adds
+     * @param blocks receives the blocks of the files on disk that have the content; none for content in memory
      */
-    synchronized @Nullable HistoryFileState pinForReading(HistoryFileId id, List<HistoryFileState> pinned) {
-        HistoryFileState state = getOrCreate(id);
-        while (true) {
-            state.pins++;
-            pinned.add(state);
-            if (!state.unwritten) {
-                return state;
-            }
-            if (state.source == null) {
-                return null;
-            }
-            state = state.source;
-        }
+    synchronized void pinForReading(
+            HistoryFileRange range, Set<HistoryFileState> pinned, Map<HistoryFileState, BitSet> blocks) {
+        pinRange(getOrCreate(range.fileId()), range.position(), range.length(), pinned, blocks);
     }
 
-    /**
-     * The ranges that are erased in a pinned file, but which {@link #tryReadFromMemory} can still find in its sources.
-     */
-    synchronized List<HistoryFileRange> erasedRanges(HistoryFileState state) {
-        List<HistoryFileRange> erased = new ArrayList<>();
-        for (HistoryFileState current = state; current != null; current = current.source) {
-            erased.addAll(current.erased);
+    private static void pinRange(
+            HistoryFileState state,
+            int position,
+            int length,
+            Set<HistoryFileState> pinned,
+            Map<HistoryFileState, BitSet> blocks) {
+        if (pinned.add(state)) {
+            state.pins++;
         }
-        return erased;
+        if (!state.unwritten) {
+            int last = (position + length - 1) / HistoryFileFormat.BLOCK_BYTES;
+            blocks.computeIfAbsent(state, _ -> new BitSet()).set(position / HistoryFileFormat.BLOCK_BYTES, last + 1);
+        } else if (state.copy != null) {
+            for (HistoryFileCopy.Part part : state.copy.partsWithin(position, length)) {
+                pinRange(part.source(), part.sourcePosition(), part.length(), pinned, blocks);
+            }
+        }
     }
 
     synchronized HistoryFileState pin(HistoryFileId id) {
@@ -268,20 +289,20 @@ final class HistoryFileTable {
     }
 
     /**
-     * Claims and pins the next file to write, or from a long queue a batch of small files. A reseal is never in a batch,
-     * and is skipped until its source file is written.
+     * Claims and pins the next file to write, or from a long queue a batch of small files. A reseal is skipped until
+     * its source files are written.
      */
     synchronized List<HistoryFileState> claimNextUnwritten() {
         int filesMax = failing || unwritten.size() < BATCH_FILES_MAX ? 1 : BATCH_FILES_MAX;
         List<HistoryFileState> batch = new ArrayList<>();
         long bytes = 0;
         for (HistoryFileState state : unwritten) {
-            if (!closed && !state.claimed && (state.source == null || (batch.isEmpty() && !state.source.unwritten))) {
+            if (!closed && !state.claimed && state.sources().stream().noneMatch(source -> source.unwritten)) {
                 state.claimed = true;
                 state.pins++;
                 batch.add(state);
                 bytes += state.length;
-                if (state.source != null || batch.size() == filesMax || bytes >= BATCH_BYTES) {
+                if (batch.size() == filesMax || bytes >= BATCH_BYTES) {
                     break;
                 }
             }
@@ -308,7 +329,7 @@ final class HistoryFileTable {
         notifyAll();
     }
 
-    /** Gives up on a reseal whose source is lost, so that it does not block snapshots. The file counts as missing. */
+    /** Gives up on a reseal whose sources are lost, so that it does not block snapshots. The file counts as missing. */
     synchronized void abandonReseal(HistoryFileState state) {
         writeErrors++;
         dequeue(state);
@@ -316,8 +337,8 @@ final class HistoryFileTable {
     }
 
     /**
-     * Removes a file from the write queue. This counts as progress, clears {@link #failing}, and releases the hold on a
-     * reseal's source.
+     * Removes a file from the write queue. This counts as progress, clears {@link #failing}, and releases the holds on a
+     * reseal's sources.
      */
     private void dequeue(HistoryFileState state) {
         if (unwritten.remove(state)) {
@@ -327,9 +348,9 @@ final class HistoryFileTable {
             finishedWrites.incrementAndGet();
             lastProgressNanos = System.nanoTime();
             failing = false;
-            if (state.source != null) {
-                state.source.holds--;
-                reclassify(state.source);
+            for (HistoryFileState source : state.sources()) {
+                source.holds--;
+                reclassify(source);
             }
             signal();
         }
@@ -414,10 +435,11 @@ final class HistoryFileTable {
      * @throws IOException if an attempt to write the file or one of its sources has failed
      */
     synchronized boolean checkWriteFinished(HistoryFileState state) throws IOException {
-        for (HistoryFileState current = state; current != null && current.unwritten; current = current.source) {
-            if (current.writeFailure != null) {
-                throw new IOException(current.writeFailure.getMessage(), current.writeFailure);
-            }
+        if (state.writeFailure != null) {
+            throw new IOException(state.writeFailure.getMessage(), state.writeFailure);
+        }
+        for (HistoryFileState source : state.unwritten ? state.sources() : List.<HistoryFileState>of()) {
+            var _ = checkWriteFinished(source);
         }
         return !state.unwritten;
     }
@@ -437,6 +459,11 @@ final class HistoryFileTable {
     /** The size of the released files on disk, whatever delays their deletion. */
     synchronized long releasedBytes() {
         return released.stream().mapToLong(state -> state.fileBytes).sum();
+    }
+
+    /** The number of released files. */
+    synchronized int releasedCount() {
+        return released.size();
     }
 
     // --- Queries ---
@@ -459,6 +486,11 @@ final class HistoryFileTable {
     synchronized long fileBytes(HistoryFileId id) {
         HistoryFileState state = states.get(id);
         return state == null ? 0 : state.fileBytes;
+    }
+
+    synchronized int contentLength(HistoryFileId id) {
+        HistoryFileState state = states.get(id);
+        return state == null ? 0 : Math.max(0, state.length);
     }
 
     synchronized List<HistoryFileId> unreadableFiles() {
@@ -555,8 +587,7 @@ final class HistoryFileTable {
                 buffers.release(state.content);
             }
             state.content = null;
-            state.source = null;
-            state.erased = List.of();
+            state.copy = null;
         }
     }
 

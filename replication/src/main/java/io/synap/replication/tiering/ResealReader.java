@@ -1,6 +1,5 @@
 package io.synap.replication.tiering;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.HistoryFileRange;
 import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.files.FileIoBuffer;
@@ -16,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the content of an unwritten reseal for a snapshot. A reseal is a copy of a source history file with some ranges
- * erased. Confined to one thread. The loader's threads read the source, so a disk that hangs does not block the caller
+ * Reads the content of an unwritten reseal for a snapshot. A reseal is a copy of parts of other history
+ * files. Confined to one thread. The loader's threads read the sources, so a disk that hangs does not block the caller
  * indefinitely.
  */
 final class ResealReader {
@@ -40,7 +39,6 @@ final class ResealReader {
      * be read.
      */
     boolean copy(HistoryFileState state, DiskHistoryFileStore.ContentSink sink) throws IOException {
-        List<HistoryFileRange> erased = table.erasedRanges(state);
         try (FileIoBuffer buffer = new FileIoBuffer(state.length)) {
             for (int block = 0; block < HistoryFileFormat.blockCount(state.length); block++) {
                 int position = block * HistoryFileFormat.BLOCK_BYTES;
@@ -50,7 +48,6 @@ final class ResealReader {
                     return false;
                 }
             }
-            erased.forEach(range -> RawMemory.fill(buffer.address() + range.position(), range.length(), (byte) 0));
             sink.accept(state.id, buffer.address(), state.length);
             return true;
         }

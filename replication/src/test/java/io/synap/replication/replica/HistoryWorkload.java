@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.tiering.HistoryMergePolicy;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.Operation;
@@ -22,7 +23,7 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** Appends, seals, removes, reseals and trims the events of a room in a {@link ReplicationSimulation}. Confined to one thread. */
+/** Appends, seals, removes, reseals, merges and trims the events of a room in a {@link ReplicationSimulation}. Confined to one thread. */
 final class HistoryWorkload {
     private static final Bytes ROOM = Bytes.utf8("history");
     private static final int EVENT_BYTES = 12_000;
@@ -65,6 +66,11 @@ final class HistoryWorkload {
                         ? new StreamOperation.TrimRoom(
                                 ROOM, new Trim(Trim.By.LENGTH, false, EVENTS_KEPT_MIN + random.nextInt(80), 0, 0))
                         : new StreamOperation.Remove(ROOM, List.of(id(Math.max(1, events - random.nextInt(80)))));
+            case 5, 6 ->
+                history.planMerges(HistoryMergePolicy.EAGER, _ -> true, () -> HistoryFileId.random(random)).stream()
+                        .map(ShardHistory.PlannedMerge::operation)
+                        .findFirst()
+                        .orElse(null);
             default -> null;
         };
     }

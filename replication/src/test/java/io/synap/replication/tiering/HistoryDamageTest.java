@@ -25,6 +25,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -116,6 +117,32 @@ class HistoryDamageTest {
                     .isCompletedExceptionally();
             node.trimTo(2 * RUN_EVENTS - 10);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 10);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BLOCK", "HEADER", "MISSING"})
+    void mergeWithAnUnreadableSourcePreservesTheEventsOfTheOtherSources(Damage damage) throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            List<HistoryFileId> sources = new ArrayList<>();
+            for (int id = 1; id <= 20; id++) {
+                node.append(id);
+                if (id % 5 == 0) {
+                    sources.add(Objects.requireNonNull(node.sealWhole()));
+                }
+            }
+            node.settle();
+            inflict(damage, folder.path(sources.getFirst()), folder.path(sources.getLast()));
+
+            HistoryFileId merged = Objects.requireNonNull(node.merge());
+            node.snapshot();
+
+            assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(merged);
+            assertThatThrownBy(node::ids).hasMessageContaining("history/" + merged);
+            // Seven events have bytes in the first block.
+            node.trimTo(13);
+            assertThat(node.ids()).hasSize(13);
         }
     }
 

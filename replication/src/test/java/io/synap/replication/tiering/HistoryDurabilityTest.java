@@ -22,6 +22,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
@@ -280,6 +281,42 @@ class HistoryDurabilityTest {
         }
     }
 
+    /** The last file merges two files in memory and an unwritten merge, two of whose sources are on disk. */
+    @Test
+    void unwrittenMergesAreReadFromTheirSourcesAndEmbeddedInSnapshots() throws IOException {
+        HistoryNode node = new HistoryNode(files, 1);
+        node.create();
+        HistoryFileId merged = null;
+        for (int id = 1; id <= 25; id++) {
+            node.append(id);
+            if (id % 5 == 0) {
+                var _ = node.sealWhole();
+            }
+            if (id == 10) {
+                node.remove(7);
+                node.settle();
+                files.fillUpFor(file -> file.startsWith(folder.path()));
+            }
+            merged = id == 15 || id == 25 ? Objects.requireNonNull(node.merge()) : merged;
+        }
+        List<Long> ids = node.ids();
+        assertThat(ids).hasSize(24);
+        node.snapshot();
+        files.cutPower();
+        node.abandon();
+        files.restorePower(new Random(1));
+        files.fillUpFor(_ -> false);
+
+        try (HistoryNode restarted = new HistoryNode(files, 2)) {
+            assertThat(restarted.persistence.recovery().replayed()).isZero();
+            restarted.snapshot();
+            restarted.snapshot();
+            restarted.settle();
+            assertThat(folder.list()).containsExactly(merged);
+            assertThat(restarted.ids()).isEqualTo(ids);
+        }
+    }
+
     @Test
     void corruptStreamSegmentEmbeddedInSnapshotFailsStartupUntilRepaired() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
@@ -295,6 +332,28 @@ class HistoryDurabilityTest {
         var _ = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1)).repair(DIRECTORY);
         try (HistoryNode node = new HistoryNode(files, 3)) {
             assertThat(node.ids()).hasSize(RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void manySourcesOfMergesAreDeletedWithinSecondsBeforeTheyUseUpTheInodes() throws IOException {
+        // The store allows 160 files on this disk.
+        files.setTotalBytes(5 << 20);
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            node.snapshot();
+            node.snapshot();
+            for (int id = 1; id <= 30; id++) {
+                node.append(id);
+                var _ = node.sealWhole();
+            }
+            HistoryFileId merged = node.merge();
+            node.settle();
+            assertThat(folder.list()).hasSize(31);
+
+            node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
+
+            assertThat(folder.list()).containsExactly(merged);
         }
     }
 

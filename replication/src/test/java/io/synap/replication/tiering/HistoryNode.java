@@ -9,6 +9,7 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.tiering.HistoryMergePolicy;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.Bytes;
@@ -151,6 +152,31 @@ final class HistoryNode implements AutoCloseable {
         }
         apply(reseal);
         return reseal.fileId();
+    }
+
+    /** Seals all events in memory. Null if there are none. */
+    @Nullable
+    HistoryFileId sealWhole() throws IOException {
+        StreamRoom room = Objects.requireNonNull(room());
+        if (room.unsealedBytes() == 0) {
+            return null;
+        }
+        var seal = shard.streams().history().wholeRoomSeal(room, HistoryFileId.random(random));
+        apply(seal);
+        return seal.fileId();
+    }
+
+    /** Null if no merge is due. */
+    @Nullable
+    HistoryFileId merge() throws IOException {
+        var plans = shard.streams()
+                .history()
+                .planMerges(HistoryMergePolicy.EAGER, _ -> true, () -> HistoryFileId.random(random));
+        if (plans.isEmpty()) {
+            return null;
+        }
+        apply(plans.getFirst().operation());
+        return plans.getFirst().operation().fileId();
     }
 
     void trimTo(int length) throws IOException {

@@ -20,7 +20,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Cuts the power while events are sealed, trimmed, erased and backed up. Each start must find a state that is not older than the last sync. */
+/** Cuts the power while events are sealed, merged, trimmed, erased and backed up. Each start must find a state that is not older than the last sync. */
 class HistoryPowerCutTest {
     private static final int CUTS = 6;
 
@@ -106,7 +106,20 @@ class HistoryPowerCutTest {
 
         private void step(HistoryNode node) throws IOException {
             List<Long> ids = new ArrayList<>(states.getLast());
-            switch (random.nextInt(16)) {
+            switch (random.nextInt(22)) {
+                case 16, 17, 18, 19 -> {
+                    ids.add(++lastId);
+                    states.add(ids);
+                    node.append(lastId);
+                    states.add(ids);
+                    var _ = node.sealWhole();
+                }
+                case 20, 21 -> {
+                    states.add(ids);
+                    if (node.merge() == null) {
+                        states.removeLast();
+                    }
+                }
                 case 0, 1, 2, 3 -> {
                     for (int i = 0; i < 12; i++) {
                         ids.add(++lastId);

@@ -45,8 +45,8 @@ public final class LostEventLocator {
             throws IOException {
         FileStore files = new DiskFileStore();
         FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, files, directory);
-        Map<HistoryFileId, HistoryFileId> origins = new HashMap<>();
-        report.lostFiles().forEach(fileId -> origins.put(fileId, fileId));
+        Map<HistoryFileId, Set<HistoryFileId>> origins = new HashMap<>();
+        report.lostFiles().forEach(fileId -> origins.put(fileId, new LinkedHashSet<>(List.of(fileId))));
         Set<HistoryFileId> unused = new LinkedHashSet<>(report.lostFiles());
         List<String> lines = new ArrayList<>();
         EngineOptions options =
@@ -56,8 +56,7 @@ public final class LostEventLocator {
                     new ResealTracker(origins, Set.copyOf(new HistoryFolder(files, directory).list())));
             doctor.load(directory, report.plan(), engine);
             forEachRange(engine, (room, range) -> {
-                HistoryFileId origin = origins.get(range.fileId());
-                if (origin != null) {
+                for (HistoryFileId origin : origins.getOrDefault(range.fileId(), Set.of())) {
                     unused.remove(origin);
                     lines.add(origin + ": " + describe(room, range));
                 }
@@ -94,16 +93,24 @@ public final class LostEventLocator {
     /**
      * A store without content, which a replay never reads. It follows the reseals whose copies were not written.
      *
-     * @param origins maps each unreadable file to the lost file that has its content
+     * @param origins maps each unreadable file to the lost files that have its content
      */
-    private record ResealTracker(Map<HistoryFileId, HistoryFileId> origins, Set<HistoryFileId> present)
+    private record ResealTracker(Map<HistoryFileId, Set<HistoryFileId>> origins, Set<HistoryFileId> present)
             implements HistoryFileStore {
         @Override
         public void addCopyWithErasedRanges(
                 HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased) {
-            HistoryFileId origin = origins.get(source);
-            if (origin != null && !present.contains(fileId)) {
-                origins.putIfAbsent(fileId, origin);
+            follow(fileId, source);
+        }
+
+        @Override
+        public void addMerged(HistoryFileId fileId, List<HistoryFileRange> ranges) {
+            ranges.forEach(range -> follow(fileId, range.fileId()));
+        }
+
+        private void follow(HistoryFileId fileId, HistoryFileId source) {
+            if (origins.containsKey(source) && !present.contains(fileId)) {
+                origins.computeIfAbsent(fileId, _ -> new LinkedHashSet<>()).addAll(origins.get(source));
             }
         }
 
