@@ -49,6 +49,9 @@ public final class FeatureLevel {
     /** The level from which small rooms are sealed whole, and members know the default {@code memory_bytes}. */
     public static final int SMALL_ROOM_HISTORY = 8;
 
+    /** The level from which small history files are merged. */
+    public static final int HISTORY_MERGES = OperationType.HISTORY_MERGE_LEVEL;
+
     /** The level from which members know volatile-lru, volatile-lfu, volatile-random and allkeys-random. */
     public static final int EVICTION_POLICIES = 7;
 

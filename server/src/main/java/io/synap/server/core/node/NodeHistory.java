@@ -52,6 +52,7 @@ public final class NodeHistory {
 
     private final DataNode node;
     private final RoomSealer sealer;
+    private final RoomMerger merger;
     private final LongAdder throttledWrites = new LongAdder();
     private final LongAdder blockingLoads = new LongAdder();
 
@@ -81,6 +82,7 @@ public final class NodeHistory {
     NodeHistory(DataNode node) {
         this.node = node;
         this.sealer = new RoomSealer(node, this);
+        this.merger = new RoomMerger(node, this);
     }
 
     /** Sets the store of a node with persistence, before clients are served. */
@@ -210,6 +212,15 @@ public final class NodeHistory {
         return sealer;
     }
 
+    public RoomMerger merger() {
+        return merger;
+    }
+
+    /** Whether all members have a feature level. A standalone server raises its level on first use. */
+    boolean mayUseFeatureLevel(int level) {
+        return node.leaderTracker() == null || node.featureLevel().allows(level);
+    }
+
     /** Whether a room can get the setting {@code memory_bytes}. */
     public boolean isAvailable() {
         return store != null && (node.leaderTracker() == null || featureLevelAllowsHistory());
@@ -270,11 +281,40 @@ public final class NodeHistory {
         return fileStore != null && fileStore.unwrittenBytes() < lagBytesMax() && isAvailable() && hasDiskSpace();
     }
 
+    /**
+     * Whether another merge may be queued for writing. Merges may queue twice as much as seals, so on a slow disk
+     * appends wait for merges, and small files do not accumulate.
+     */
+    public boolean canMerge() {
+        DiskHistoryFileStore fileStore = store;
+        return fileStore != null && fileStore.unwrittenBytes() < 2 * lagBytesMax() && hasDiskSpace();
+    }
+
+    /**
+     * Makes a write that is about to be refused wait for the due merges, which free the memory of outlines.
+     *
+     * @throws ShardBusyException if merges are due and make progress, and the command can be retried
+     */
+    void throwIfMergesCanFreeMemory(ShardAccessor access) {
+        DiskHistoryFileStore fileStore = store;
+        CompletableFuture<Void> nextProgress = nextProgressSignal.get();
+        if (fileStore != null
+                && !access.hasChanged()
+                && access.transaction.isSafeToRetry()
+                && merger.dueShards() != 0
+                && merger.blockedNanos() <= stallNanos()
+                && !isStalled(fileStore)) {
+            throw scheduleWakeUpAndCreateBusyError(nextProgress);
+        }
+    }
+
     /** Whether sealing has stopped, because the disk does not respond. */
     private boolean isStalled(DiskHistoryFileStore fileStore) {
-        return fileStore.unwrittenBytes() >= lagBytesMax()
-                && fileStore.stalledNanos()
-                        > TimeUnit.MILLISECONDS.toNanos(Math.max(STALL_MILLIS_MIN, readTimeoutMillis));
+        return fileStore.unwrittenBytes() >= lagBytesMax() && fileStore.stalledNanos() > stallNanos();
+    }
+
+    private long stallNanos() {
+        return TimeUnit.MILLISECONDS.toNanos(Math.max(STALL_MILLIS_MIN, readTimeoutMillis));
     }
 
     private long lagBytesMax() {
@@ -401,7 +441,7 @@ public final class NodeHistory {
         signalProgress();
     }
 
-    private void signalProgress() {
+    void signalProgress() {
         nextProgressSignal.getAndSet(new CompletableFuture<>()).complete(null);
     }
 }

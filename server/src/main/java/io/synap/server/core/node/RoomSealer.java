@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds, is skipped.
  */
 public final class RoomSealer {
-    /** No small file is added to this many files. Each takes about 400 bytes of heap, so they get less than half of it. */
-    private static final long FILES_MAX = Runtime.getRuntime().maxMemory() / 900;
+    /** The minimum size of a small file while such files cannot be merged. */
+    private static final long UNMERGED_FILE_BYTES_MIN = 4 << 10;
 
     /** Small rooms keep a sixteenth of the memory. With less, their files would be too small to be worth an outline. */
     private static final int SMALL_ROOMS_MEMORY_DIVISOR = 16;
@@ -48,6 +48,7 @@ public final class RoomSealer {
     private final RandomGenerator idGenerator = new SecureRandom();
 
     private final LongAdder seals = new LongAdder();
+    private final LongAdder sealedBytes = new LongAdder();
     private final LongAdder reseals = new LongAdder();
 
     RoomSealer(DataNode node, NodeHistory history) {
@@ -57,6 +58,11 @@ public final class RoomSealer {
 
     public long seals() {
         return seals.sum();
+    }
+
+    /** The size of the events that this server has sealed, as retention counts it. */
+    public long sealedBytes() {
+        return sealedBytes.sum();
     }
 
     public long reseals() {
@@ -80,8 +86,8 @@ public final class RoomSealer {
     /** Whether {@link #sealLargest} may find a room in this bit set of shards. */
     boolean hasCandidate(long shards) {
         int index = shardWithLargestRoom(shards);
-        return index >= 0
-                && (historyOf(index).highestSizeClass() >= SealCandidates.REGULAR_FILE_CLASS || allowsSmallFiles());
+        long sizeClass = index < 0 ? 0 : historyOf(index).highestSizeClass();
+        return sizeClass >= SealCandidates.REGULAR_FILE_CLASS || (sizeClass > 0 && allowsSmallFile(sizeClass));
     }
 
     /**
@@ -111,7 +117,7 @@ public final class RoomSealer {
         return executeSeal(
                 shard,
                 room,
-                regular == null && allowsSmallFiles() ? rooms.wholeRoomSeal(room, fileId) : regular,
+                regular == null && allowsSmallFile(room.unsealedBytes()) ? rooms.wholeRoomSeal(room, fileId) : regular,
                 access);
     }
 
@@ -130,11 +136,13 @@ public final class RoomSealer {
         return largest;
     }
 
-    /** Whether rooms that do not fill a regular file may be sealed whole. */
-    private boolean allowsSmallFiles() {
-        if (node.leaderTracker() != null && !node.featureLevel().allows(FeatureLevel.SMALL_ROOM_HISTORY)) {
+    /** Whether a room of this size, which does not fill a regular file, may be sealed whole. */
+    private boolean allowsSmallFile(long roomBytes) {
+        if (!history.mayUseFeatureLevel(
+                roomBytes < UNMERGED_FILE_BYTES_MIN ? FeatureLevel.HISTORY_MERGES : FeatureLevel.SMALL_ROOM_HISTORY)) {
             return false;
         }
+        DiskHistoryFileStore store = Objects.requireNonNull(history.store());
         long files = 0;
         long bytes = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
@@ -142,11 +150,11 @@ public final class RoomSealer {
             bytes += historyOf(index).sealableBytes();
         }
         long memory = node.budget().messagingMaxBytes();
-        return files < FILES_MAX
+        return files < store.filesMax()
                 && bytes > memory / SMALL_ROOMS_MEMORY_DIVISOR
                 && (bytes > memory / SMALL_ROOMS_CACHE_DIVISOR
                         || bytes > node.engine().evictableBytes(node.budget().effectivePolicy()))
-                && Objects.requireNonNull(history.store()).hasSpareInodes();
+                && store.hasSpareInodes();
     }
 
     private ShardHistory historyOf(int index) {
@@ -161,11 +169,12 @@ public final class RoomSealer {
 
     private long executeSeal(Shard shard, StreamRoom room, @Nullable StreamOperation seal, ShardAccessor access) {
         long before = room.sealedBytes();
-        if (!execute(shard, room, seal, access)) {
+        if (!execute(shard, room.database(), seal, access)) {
             return 0;
         }
         long sealed = room.sealedBytes() - before;
         seals.increment();
+        sealedBytes.add(sealed);
         history.onSealed(sealed);
         return sealed;
     }
@@ -200,7 +209,7 @@ public final class RoomSealer {
                 if (next != null && !isIntact.test(next.source())) {
                     return 0;
                 }
-                if (execute(shard, room, next, access)) {
+                if (execute(shard, room.database(), next, access)) {
                     reseals.increment();
                     return 1;
                 }
@@ -210,7 +219,8 @@ public final class RoomSealer {
         return withLockedShard(index, access, resealFirst) > 0;
     }
 
-    private long withLockedShard(int index, ShardAccessor access, ToLongFunction<Shard> action) {
+    /** Returns the result of the action, or 0 if the shard is skipped. */
+    long withLockedShard(int index, ShardAccessor access, ToLongFunction<Shard> action) {
         Shard shard = node.shard(index);
         access.requireLogSpace();
         if (!shard.isServed() || !shard.shardLock().lockUnless(ShardLock.LONG)) {
@@ -223,15 +233,15 @@ public final class RoomSealer {
         }
     }
 
-    private static boolean execute(
-            Shard shard, StreamRoom room, @Nullable StreamOperation operation, ShardAccessor access) {
+    /** Applies and logs an operation in a locked shard; returns whether it changed anything. */
+    static boolean execute(Shard shard, int database, @Nullable StreamOperation operation, ShardAccessor access) {
         if (operation == null) {
             return false;
         }
         OperationWriter writer = new OperationWriter();
         try {
             long encoded = StreamOperationCodec.write(operation, writer);
-            EncodedOperation.setDatabase(encoded, room.database());
+            EncodedOperation.setDatabase(encoded, database);
             access.requireOrRaiseFeatureLevel(encoded);
             long before = shard.sequence();
             access.applyControlOperation(shard.index(), encoded);

@@ -368,6 +368,7 @@ final class WriteAdmissionControl {
             return;
         }
         if (!isKeyWrite && neededBytes > 0 && neededBytes - overdraft > messagingFreeBytes) {
+            node.history().throwIfMergesCanFreeMemory(access);
             throw LimitHitCounter.MESSAGES_MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
@@ -383,6 +384,7 @@ final class WriteAdmissionControl {
                 // it.
                 evictor.throwIfScriptBlocksEviction(neededBytes - freeBytes);
             }
+            node.history().throwIfMergesCanFreeMemory(access);
             throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
                     ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? PARTIAL_WRITE_NOTE : "")));

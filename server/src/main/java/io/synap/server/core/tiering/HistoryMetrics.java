@@ -33,10 +33,17 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
                 "history_disk_full",
                 "1 while appends to rooms with history are refused because of the disk reserve, otherwise 0.",
                 isDiskFull() ? 1 : 0);
-        families.counter("history_seals_total", "History files that this server has sealed or resealed.", points -> {
-            points.add(history.sealer().seals(), "operation", "seal");
-            points.add(history.sealer().reseals(), "operation", "reseal");
-        });
+        families.counter(
+                "history_seals_total", "History files that this server has sealed, resealed or merged.", points -> {
+                    points.add(history.sealer().seals(), "operation", "seal");
+                    points.add(history.sealer().reseals(), "operation", "reseal");
+                    points.add(history.merger().merges(), "operation", "merge");
+                });
+        families.counter(
+                "history_written_bytes_total", "Uncompressed events that seals and merges have written.", points -> {
+                    points.add(history.sealer().sealedBytes(), "operation", "seal");
+                    points.add(history.merger().mergedBytes(), "operation", "merge");
+                });
         families.counter(
                 "history_append_waits_total",
                 "Times that a write has waited for sealing.",

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The background thread that moves stream events to disk on a primary or leader. To <em>seal</em> is to move the oldest
  * events of a room (a stream) that exceeds its {@code memory_bytes} into an immutable history file. To <em>reseal</em>
- * is to rewrite such a file without the events that have since been removed.
+ * is to rewrite such a file without the events that have since been removed. It also wakes the
+ * {@link MergingThread}.
  *
  * <p>Thread-safe. The thread has no state that a failover could lose, and sleeps without a timer while no room has
  * history.
@@ -46,6 +47,7 @@ public final class SealingThread implements AutoCloseable {
     /** Checks in the background that a history file is intact before it is resealed. */
     private final ResealSourceVerifier verifier;
 
+    private final MergingThread merging;
     private final long resealDelayMillis;
     private final Semaphore signal = new Semaphore(0);
     private final Thread thread;
@@ -67,6 +69,7 @@ public final class SealingThread implements AutoCloseable {
         this.resealDelayMillis = resealDelayMillis;
         this.sealer = node.history().sealer();
         this.verifier = new ResealSourceVerifier(store, this::wake);
+        this.merging = new MergingThread(node, store);
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.engine().shard(index);
             shard.lock();
@@ -94,7 +97,10 @@ public final class SealingThread implements AutoCloseable {
             while (!closed && node.failure() == null) {
                 if (node.role() != ReplicationRole.PRIMARY) {
                     signal.acquire();
-                } else if (!runRound(access)) {
+                    continue;
+                }
+                merging.wakeIfDue();
+                if (!runRound(access)) {
                     awaitWork();
                 }
             }
@@ -172,5 +178,6 @@ public final class SealingThread implements AutoCloseable {
         closed = true;
         signal.release();
         Threads.join(thread);
+        merging.close();
     }
 }

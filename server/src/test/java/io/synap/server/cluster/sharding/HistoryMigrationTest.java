@@ -7,6 +7,7 @@ import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TwoGroupCluster;
@@ -107,6 +108,35 @@ class HistoryMigrationTest {
         awaitNoFiles(1);
         restart(2);
         SmallSealedRooms.assertContinuedBy(groups.member(2));
+    }
+
+    @Test
+    @Tag("nightly")
+    void filesThatAreMergedDuringAMigrationSurviveARestartOfTheTarget() throws IOException {
+        Eventually.until(() -> groups.node(1).featureLevel().allows(FeatureLevel.HISTORY_MERGES));
+        sealSmallFiles(3);
+        once(probe(2)::beforePiece, () -> {
+            sealSmallFiles(1);
+            Eventually.until(() -> groups.node(1).history().merger().merges() == 1);
+        });
+
+        groups.move(ROOM, 2);
+
+        assertThat(groups.node(2).engine().historyFiles()).hasSize(1);
+        assertReads(2, ROOM, 0);
+        awaitNoFiles(1);
+        probe(2).snapshotTwice();
+        restart(2);
+        assertReads(2, ROOM, 0);
+    }
+
+    private void sealSmallFiles(int count) {
+        for (int i = 0; i < count; i++) {
+            int number = appended.merge(ROOM, 1, Integer::sum) - 1;
+            assertThat(groups.call(1, "XADD", ROOM, number + "-1", "data", value(number)))
+                    .isEqualTo(number + "-1");
+            SmallSealedRooms.sealWhole(groups.node(1), ROOM);
+        }
     }
 
     @Test

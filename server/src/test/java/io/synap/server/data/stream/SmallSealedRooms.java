@@ -2,12 +2,25 @@ package io.synap.server.data.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.Shard;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.oplog.OperationWriter;
+import io.synap.protocol.oplog.StreamOperationCodec;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
+import java.lang.ref.Reference;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.StreamSupport;
 
 /** Rooms of one shard that are too small for a regular history file, so a full memory seals them whole. Stateless. */
 public final class SmallSealedRooms {
@@ -60,6 +73,28 @@ public final class SmallSealedRooms {
                 UncachedHistoryServer.append(client, PREFIX + room, EVENTS, EVENTS + 1);
                 assertThat(client.call("XRANGE", PREFIX + room, "-", "+")).isEqualTo(expected);
             }
+        }
+    }
+
+    /** Seals all events that a room of database 0 has in memory, as a full memory would. */
+    public static void sealWhole(DataNode node, String name) {
+        Shard shard = node.engine().shard(TestCluster.shardOf(name));
+        ShardAccessor access = node.newAccessor();
+        OperationWriter writer = new OperationWriter();
+        node.featureLevel().use(FeatureLevel.SMALL_ROOM_HISTORY, node.leaderTracker() != null);
+        access.refreshClockAndBudget();
+        shard.lock();
+        try {
+            StreamRoom room = StreamSupport.stream(shard.streams().all().spliterator(), false)
+                    .filter(each -> Arrays.equals(each.name(), name.getBytes(StandardCharsets.UTF_8)))
+                    .findFirst()
+                    .orElseThrow();
+            var seal = shard.streams().history().wholeRoomSeal(room, HistoryFileId.random(new SecureRandom()));
+            access.applyControlOperation(shard.index(), StreamOperationCodec.write(seal, writer));
+        } finally {
+            shard.unlock();
+            access.endBatch();
+            Reference.reachabilityFence(writer);
         }
     }
 
