@@ -5,6 +5,7 @@ import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
 import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.HistoryFileId;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -25,9 +26,17 @@ final class BlockCache {
         private final int length;
         private int pins;
 
+        /** The positions of the bytes that a merge could not read in its sources; null if there are none. */
+        private @Nullable BitSet lostBytes;
+
         private Block(long address, int length) {
             this.address = address;
             this.length = length;
+        }
+
+        private boolean has(int offset, int bytes) {
+            int lost = lostBytes == null ? -1 : lostBytes.nextSetBit(offset);
+            return offset + bytes <= length && (lost < 0 || lost >= offset + bytes);
         }
     }
 
@@ -42,13 +51,13 @@ final class BlockCache {
         this.capacityBytes = capacityBytes;
     }
 
-    /** Copies a range if all its blocks are present. */
+    /** Copies a range if all its bytes are present. */
     synchronized boolean read(HistoryFileId fileId, int position, int length, long target) {
         for (int copiedBytes = 0; copiedBytes < length; ) {
             Block block = blocks.get(new Key(fileId, (position + copiedBytes) / BLOCK_BYTES));
             int offset = (position + copiedBytes) % BLOCK_BYTES;
             int chunkBytes = Math.min(length - copiedBytes, BLOCK_BYTES - offset);
-            if (block == null || offset + chunkBytes > block.length) {
+            if (block == null || !block.has(offset, chunkBytes)) {
                 return false;
             }
             RawMemory.copy(block.address + offset, target + copiedBytes, chunkBytes);
@@ -61,10 +70,17 @@ final class BlockCache {
         return blocks.containsKey(key);
     }
 
-    /** Pins a cached block, so that it is not evicted. Returns null if the block is absent. */
+    /**
+     * Pins a cached block, so that it is not evicted. Returns null if the block is absent. A block with lost bytes
+     * counts as absent, because its file may have been repaired.
+     */
     synchronized @Nullable Block pin(Key key) {
         Block block = blocks.get(key);
-        if (block != null && block.pins++ == 0) {
+        return block == null || block.lostBytes != null ? null : addPin(block);
+    }
+
+    private Block addPin(Block block) {
+        if (block.pins++ == 0) {
             pinnedBytes += block.length;
         }
         return block;
@@ -90,15 +106,18 @@ final class BlockCache {
     }
 
     /** Takes over the memory from {@link #allocate}; returns the block, pinned. */
-    synchronized Block insert(Key key, long address, int length) {
-        Block existing = pin(key);
+    synchronized Block insert(Key key, long address, int length, BitSet lostBytes) {
+        Block existing = blocks.get(key);
         if (existing != null) {
+            if (existing.lostBytes != null && lostBytes.isEmpty()) {
+                RawMemory.copy(address, existing.address, length);
+                existing.lostBytes = null;
+            }
             MallocAllocator.free(address);
-            return existing;
+            return addPin(existing);
         }
-        Block block = new Block(address, length);
-        block.pins = 1;
-        pinnedBytes += block.length;
+        Block block = addPin(new Block(address, length));
+        block.lostBytes = lostBytes.isEmpty() ? null : lostBytes;
         bytes += length;
         blocks.put(key, block);
         shrink();

@@ -8,15 +8,19 @@ package io.synap.replication.tiering;
  *         | for each block: u32 stored bytes | u32 CRC32C of them
  *         | u32 CRC32C of the header before
  * the blocks, one after another
+ * only in version 2: u32 count | for each lost range: u32 position | u32 length | u32 CRC32C of this list
  * </pre>
  *
  * <p>Each block holds 64 KiB of the content; the last block holds the rest. A block is LZ4-compressed if its stored
  * size is smaller than that. A stored size of 0 means that the block was unreadable in the source from which this file
- * was rewritten.
+ * was rewritten. A block of a merged file can be unreadable in part. It then has zeros there, and the file lists these
+ * lost ranges. Only such a file has version 2.
  */
 final class HistoryFileFormat {
     static final long MAGIC = 0x4e555250414e5953L;
     static final int VERSION = 1;
+    static final int LOST_RANGES_VERSION = 2;
+    static final int LOST_RANGE_BYTES = 8;
     static final int BLOCK_BYTES = 64 << 10;
 
     static final int VERSION_OFFSET = 8;

@@ -138,6 +138,7 @@ final class HistoryFileLoader {
         private final CompletableFuture<HistoryFileStore.Pin> result;
         private final Set<HistoryFileId> repairAttempted;
         private final Map<HistoryFileState, BitSet> neededBlocks = new LinkedHashMap<>();
+        private final List<HistoryFileRange> neededRanges = new ArrayList<>();
         private final Set<HistoryFileState> pinnedFiles = new LinkedHashSet<>();
         private final List<BlockCache.Block> pinnedBlocks = new ArrayList<>();
 
@@ -180,7 +181,7 @@ final class HistoryFileLoader {
         private long pinFilesAndFindBlocks() {
             for (HistoryFileRange range : ranges) {
                 if (range.length() > 0) {
-                    table.pinForReading(range, pinnedFiles, neededBlocks);
+                    table.pinForReading(range, pinnedFiles, this::addNeededRange);
                 }
             }
             long bytes = 0;
@@ -190,6 +191,12 @@ final class HistoryFileLoader {
                 bytes += fileLength == HistoryFileState.UNKNOWN_LENGTH ? blockBytes : Math.min(blockBytes, fileLength);
             }
             return bytes;
+        }
+
+        private void addNeededRange(HistoryFileState state, HistoryFileRange range) {
+            neededRanges.add(range);
+            int last = (range.position() + range.length() - 1) / BLOCK_BYTES;
+            neededBlocks.computeIfAbsent(state, _ -> new BitSet()).set(range.position() / BLOCK_BYTES, last + 1);
         }
 
         /** Pins all blocks or none, so that waiting loads take no memory. */
@@ -219,6 +226,7 @@ final class HistoryFileLoader {
                 HistoryFileState state = entry.getKey();
                 try (BlockReader reader = new BlockReader(state)) {
                     pinBlocks(reader, entry.getValue());
+                    reader.requireNoLostBytes(neededRanges);
                     if (--remaining == 0) {
                         completeAndReadAhead(reader, entry.getValue());
                     }
@@ -338,7 +346,19 @@ final class HistoryFileLoader {
                     MallocAllocator.free(address);
                     throw e;
                 }
-                return cache.insert(key, address, length);
+                return cache.insert(key, address, length, file.lostBytes(index * BLOCK_BYTES, length));
+            }
+        }
+
+        /** Checks this file's ranges after their blocks were pinned. {@link #pin} opens a file if it has lost bytes there. */
+        void requireNoLostBytes(List<HistoryFileRange> ranges) throws IOException {
+            if (file == null || !file.hasLostBytes()) {
+                return;
+            }
+            for (HistoryFileRange range : ranges) {
+                if (range.fileId().equals(state.id)) {
+                    file.requireNoLostBytes(range.position(), range.length());
+                }
             }
         }
 

@@ -2,7 +2,6 @@ package io.synap.replication.tiering;
 
 import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
 
-import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileHandle;
@@ -66,12 +65,12 @@ final class HistoryFileOperations {
     private void writeReseal(HistoryFileState state, HistoryFileCopy copy, List<Written> written) throws IOException {
         try (ResealBlockSource blocks = new ResealBlockSource(folder, copy, state.length)) {
             long bytes = writeBlocks(state, blocks);
-            written.add(new Written(state, bytes, blocks.unreadableBlocks() > 0));
-            if (blocks.unreadableBlocks() > 0) {
+            boolean isDamaged = !blocks.damagedSources().isEmpty();
+            written.add(new Written(state, bytes, isDamaged));
+            if (isDamaged) {
                 LOG.error(
-                        "{} lacks {} because of corruption in {}",
+                        "{} lacks events because of corruption in {}",
                         folder.path(state.id),
-                        Plural.of(blocks.unreadableBlocks(), "block"),
                         blocks.damagedSources().stream().map(folder::path).toList());
             }
         } catch (CorruptDataException | MissingHistoryFileException e) {

@@ -14,6 +14,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.BitSet;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
@@ -34,6 +35,7 @@ final class HistoryFileReader implements Closeable {
     private long[] positions = {};
 
     private int[] checksums = {};
+    private final BitSet lostBytes = new BitSet(0);
 
     private HistoryFileReader(Path path, FileHandle file) {
         this.path = path;
@@ -78,8 +80,8 @@ final class HistoryFileReader implements Closeable {
             throw new CorruptDataException(path, 0, "the checksum of the header does not match");
         }
         int version = RawMemory.getInt(header + HistoryFileFormat.VERSION_OFFSET);
-        if (version > HistoryFileFormat.VERSION) {
-            throw new NewerFormatException(path, version, HistoryFileFormat.VERSION);
+        if (version > HistoryFileFormat.LOST_RANGES_VERSION) {
+            throw new NewerFormatException(path, version, HistoryFileFormat.LOST_RANGES_VERSION);
         }
         HistoryFileId storedId = new HistoryFileId(
                 RawMemory.getLong(header + HistoryFileFormat.ID_OFFSET),
@@ -102,6 +104,50 @@ final class HistoryFileReader implements Closeable {
             }
             positions[block + 1] = positions[block] + storedLength;
             checksums[block] = RawMemory.getInt(entry + Integer.BYTES);
+        }
+        if (version == HistoryFileFormat.LOST_RANGES_VERSION) {
+            readLostRanges(positions[blockCount]);
+        }
+    }
+
+    private void readLostRanges(long position) throws IOException {
+        read(position, Integer.BYTES, buffer.address());
+        int count = RawMemory.getInt(buffer.address());
+        long listBytes = Integer.BYTES + (long) count * HistoryFileFormat.LOST_RANGE_BYTES;
+        if (count <= 0 || position + listBytes + Integer.BYTES > file.size()) {
+            throw new CorruptDataException(path, position, "the list of lost ranges has an invalid length");
+        }
+        buffer.grow(listBytes + Integer.BYTES, 0);
+        long list = buffer.address();
+        read(position, (int) listBytes + Integer.BYTES, list);
+        if (buffer.checksum().of(list, listBytes) != RawMemory.getInt(list + listBytes)) {
+            throw new CorruptDataException(path, position, "the checksum of the lost ranges does not match");
+        }
+        for (long at = list + Integer.BYTES; at < list + listBytes; at += HistoryFileFormat.LOST_RANGE_BYTES) {
+            int from = RawMemory.getInt(at);
+            int bytes = RawMemory.getInt(at + Integer.BYTES);
+            if (from < 0 || bytes <= 0 || bytes > length - from) {
+                throw new CorruptDataException(path, position, "a lost range lies outside the content");
+            }
+            lostBytes.set(from, from + bytes);
+        }
+    }
+
+    boolean hasLostBytes() {
+        return !lostBytes.isEmpty();
+    }
+
+    /** Returns the bytes of a range that {@link #readBlock} fills with zeros, relative to the start of the range. */
+    BitSet lostBytes(int position, int bytes) {
+        return lostBytes.get(position, position + bytes);
+    }
+
+    /** Fails if a range of the content has a {@linkplain #lostBytes lost byte}. */
+    void requireNoLostBytes(int position, int bytes) throws CorruptDataException {
+        int lost = lostBytes.nextSetBit(position);
+        if (lost >= 0 && lost - position < bytes) {
+            throw new CorruptDataException(
+                    path, positions[lost / BLOCK_BYTES], "a part of the block was damaged before the file was merged");
         }
     }
 
@@ -139,6 +185,7 @@ final class HistoryFileReader implements Closeable {
 
     /** Checks all checksums; returns the size of the file. */
     long verify() throws IOException {
+        requireNoLostBytes(0, length);
         for (int block = 0; block < blockCount(); block++) {
             readStored(block, buffer.address());
         }

@@ -5,7 +5,6 @@ import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,6 +13,7 @@ import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -178,11 +178,11 @@ final class HistoryFileTable {
      * Pins the file of a range, and the reseal sources that a read of the range depends on.
      *
      * @param pinned the files that the caller has pinned and must unpin, to which this adds
-     * @param blocks receives the blocks of the files on disk that have the content; none for content in memory
+     * @param onDisk receives the ranges of the files on disk that have the content; none for content in memory
      */
     synchronized void pinForReading(
-            HistoryFileRange range, Set<HistoryFileState> pinned, Map<HistoryFileState, BitSet> blocks) {
-        pinRange(getOrCreate(range.fileId()), range.position(), range.length(), pinned, blocks);
+            HistoryFileRange range, Set<HistoryFileState> pinned, BiConsumer<HistoryFileState, HistoryFileRange> onDisk) {
+        pinRange(getOrCreate(range.fileId()), range.position(), range.length(), pinned, onDisk);
     }
 
     private static void pinRange(
@@ -190,16 +190,15 @@ final class HistoryFileTable {
             int position,
             int length,
             Set<HistoryFileState> pinned,
-            Map<HistoryFileState, BitSet> blocks) {
+            BiConsumer<HistoryFileState, HistoryFileRange> onDisk) {
         if (pinned.add(state)) {
             state.pins++;
         }
         if (!state.unwritten) {
-            int last = (position + length - 1) / HistoryFileFormat.BLOCK_BYTES;
-            blocks.computeIfAbsent(state, _ -> new BitSet()).set(position / HistoryFileFormat.BLOCK_BYTES, last + 1);
+            onDisk.accept(state, new HistoryFileRange(state.id, position, length));
         } else if (state.copy != null) {
             for (HistoryFileCopy.Part part : state.copy.partsWithin(position, length)) {
-                pinRange(part.source(), part.sourcePosition(), part.length(), pinned, blocks);
+                pinRange(part.source(), part.sourcePosition(), part.length(), pinned, onDisk);
             }
         }
     }

@@ -7,6 +7,7 @@ import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
 import java.io.IOException;
+import java.util.BitSet;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4JNIFastResetCompressor;
@@ -20,6 +21,11 @@ final class HistoryFileWriter implements AutoCloseable {
 
         /** The address of a block, which is valid until the next call, or {@link #UNREADABLE}. */
         long address(int block) throws IOException;
+
+        /** The positions of the lost bytes in the blocks that were provided. */
+        default BitSet lostBytes() {
+            return new BitSet(0);
+        }
     }
 
     /**
@@ -63,8 +69,13 @@ final class HistoryFileWriter implements AutoCloseable {
                 buffered = 0;
             }
         }
+        int version = HistoryFileFormat.VERSION;
+        if (!content.lostBytes().isEmpty()) {
+            version = HistoryFileFormat.LOST_RANGES_VERSION;
+            position += writeLostRanges(file, position, content.lostBytes());
+        }
         RawMemory.putLong(headerAddress, HistoryFileFormat.MAGIC);
-        RawMemory.putInt(headerAddress + HistoryFileFormat.VERSION_OFFSET, HistoryFileFormat.VERSION);
+        RawMemory.putInt(headerAddress + HistoryFileFormat.VERSION_OFFSET, version);
         RawMemory.putInt(headerAddress + HistoryFileFormat.LENGTH_OFFSET, length);
         RawMemory.putLong(headerAddress + HistoryFileFormat.ID_OFFSET, id.high());
         RawMemory.putLong(headerAddress + HistoryFileFormat.ID_OFFSET + 8, id.low());
@@ -73,6 +84,22 @@ final class HistoryFileWriter implements AutoCloseable {
         file.write(0, headerAddress, headerBytes);
         file.sync();
         return position;
+    }
+
+    /** Returns the size of the list. */
+    private int writeLostRanges(FileHandle file, long position, BitSet lost) throws IOException {
+        int bytes = Integer.BYTES;
+        for (int from = lost.nextSetBit(0); from >= 0; from = lost.nextSetBit(lost.nextClearBit(from))) {
+            output.grow((long) bytes + HistoryFileFormat.LOST_RANGE_BYTES + Integer.BYTES, bytes);
+            RawMemory.putInt(output.address() + bytes, from);
+            RawMemory.putInt(output.address() + bytes + Integer.BYTES, lost.nextClearBit(from) - from);
+            bytes += HistoryFileFormat.LOST_RANGE_BYTES;
+        }
+        long list = output.address();
+        RawMemory.putInt(list, bytes / HistoryFileFormat.LOST_RANGE_BYTES);
+        RawMemory.putInt(list + bytes, output.checksum().of(list, bytes));
+        file.write(position, list, bytes + Integer.BYTES);
+        return bytes + Integer.BYTES;
     }
 
     private int compressOrCopy(long source, int length, long target) {

@@ -8,14 +8,14 @@ import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileIoBuffer;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the blocks of a reseal from its source files, in ascending order. A block is unreadable if any of its bytes
- * is, and does not affect other blocks. So a lost source does not take the other sources of a merge with it. Confined
- * to one thread.
+ * Assembles the blocks of a reseal from its source files, in ascending order. Exactly the bytes that are unreadable in a
+ * source are lost, so a damaged source does not take the other sources of a merge with it. Confined to one thread.
  */
 final class ResealBlockSource implements HistoryFileWriter.BlockSource, Closeable {
 
@@ -25,13 +25,14 @@ final class ResealBlockSource implements HistoryFileWriter.BlockSource, Closeabl
     private final FileIoBuffer target = new FileIoBuffer(BLOCK_BYTES);
     private final FileIoBuffer sourceBuffer = new FileIoBuffer(BLOCK_BYTES);
     private final Set<HistoryFileId> damagedSources = new LinkedHashSet<>();
+    private final BitSet lostBytes = new BitSet(0);
     private int lostSources;
-    private int unreadableBlocks;
 
-    // The current source, its reader unless it is lost, and the index of the block in the buffer or -1.
+    // The current source, its reader unless it is lost, and the index of its current block or -1.
     private @Nullable HistoryFileState source;
     private @Nullable HistoryFileReader reader;
     private int sourceBlock = -1;
+    private boolean isSourceBlockIntact;
 
     ResealBlockSource(HistoryFolder folder, HistoryFileCopy copy, int length) {
         this.folder = folder;
@@ -39,11 +40,12 @@ final class ResealBlockSource implements HistoryFileWriter.BlockSource, Closeabl
         this.length = length;
     }
 
-    int unreadableBlocks() {
-        return unreadableBlocks;
+    @Override
+    public BitSet lostBytes() {
+        return lostBytes;
     }
 
-    /** The sources that have made a block unreadable. */
+    /** The sources from which bytes were lost. */
     Set<HistoryFileId> damagedSources() {
         return damagedSources;
     }
@@ -54,37 +56,50 @@ final class ResealBlockSource implements HistoryFileWriter.BlockSource, Closeabl
         int start = block * BLOCK_BYTES;
         int blockLength = HistoryFileFormat.blockLength(length, block);
         RawMemory.fill(target.address(), blockLength, (byte) 0);
+        int wantedBytes = 0;
         for (HistoryFileCopy.Part part : copy.partsWithin(start, blockLength)) {
-            if (!tryRead(part, target.address() + part.position() - start)) {
-                damagedSources.add(part.source().id);
-                unreadableBlocks++;
-                return UNREADABLE;
-            }
+            read(part, target.address() + part.position() - start);
+            wantedBytes += part.length();
+        }
+        // A block without an intact byte needs no lost ranges. So a reseal that only erases keeps the first version of
+        // the format, which releases without merges can read.
+        if (wantedBytes > 0 && lostBytes.get(start, start + blockLength).cardinality() == wantedBytes) {
+            lostBytes.clear(start, start + blockLength);
+            return UNREADABLE;
         }
         return target.address();
     }
 
-    private boolean tryRead(HistoryFileCopy.Part part, long address) throws IOException {
+    private void read(HistoryFileCopy.Part part, long address) throws IOException {
         HistoryFileReader file = open(part.source());
-        if (file == null) {
-            return false;
-        }
         for (int copied = 0; copied < part.length(); ) {
-            int position = part.sourcePosition() + copied;
-            if (sourceBlock != position / BLOCK_BYTES) {
-                sourceBlock = -1;
-                try {
-                    file.readBlock(position / BLOCK_BYTES, sourceBuffer.address());
-                } catch (CorruptDataException e) {
-                    return false;
-                }
-                sourceBlock = position / BLOCK_BYTES;
+            int from = part.sourcePosition() + copied;
+            int to = part.position() + copied;
+            int bytes = Math.min(part.length() - copied, BLOCK_BYTES - from % BLOCK_BYTES);
+            if (file != null && tryReadBlock(file, from / BLOCK_BYTES)) {
+                RawMemory.copy(sourceBuffer.address() + from % BLOCK_BYTES, address + copied, bytes);
+                file.lostBytes(from, bytes).stream().forEach(lost -> lostBytes.set(to + lost));
+            } else {
+                lostBytes.set(to, to + bytes);
             }
-            int bytes = Math.min(part.length() - copied, BLOCK_BYTES - position % BLOCK_BYTES);
-            RawMemory.copy(sourceBuffer.address() + position % BLOCK_BYTES, address + copied, bytes);
             copied += bytes;
         }
-        return true;
+        if (lostBytes.length() > part.position()) {
+            damagedSources.add(part.source().id);
+        }
+    }
+
+    private boolean tryReadBlock(HistoryFileReader file, int block) throws IOException {
+        if (sourceBlock != block) {
+            sourceBlock = block;
+            try {
+                file.readBlock(block, sourceBuffer.address());
+                isSourceBlockIntact = true;
+            } catch (CorruptDataException e) {
+                isSourceBlockIntact = false;
+            }
+        }
+        return isSourceBlockIntact;
     }
 
     /** Returns null if the file is missing or has no valid header. */

@@ -29,6 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,35 +117,111 @@ class HistoryDamageTest {
             assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(fileId);
             assertThat(node.historyFiles.loadAndPin(List.of(new HistoryFileRange(fileId, 0, 1))))
                     .isCompletedExceptionally();
+            // A release without merges can read the file.
+            assertThat(files.content(folder.path(fileId))[HistoryFileFormat.VERSION_OFFSET]).isEqualTo((byte) 1);
             node.trimTo(2 * RUN_EVENTS - 10);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 10);
         }
     }
 
+    /** The events 6 to 10 share a block of the merged file with each of their neighbours. */
     @ParameterizedTest
-    @EnumSource(names = {"BLOCK", "HEADER", "MISSING"})
-    void mergeWithAnUnreadableSourcePreservesTheEventsOfTheOtherSources(Damage damage) throws IOException {
+    @EnumSource
+    void mergesAndResealsLoseOnlyTheEventsOfAnUnreadableSource(Damage damage) throws IOException {
+        List<Long> intact = LongStream.rangeClosed(1, 30)
+                .filter(id -> id < 6 || id > 10)
+                .boxed()
+                .collect(Collectors.toCollection(ArrayList::new));
+        HistoryFileId resealed;
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.create();
-            List<HistoryFileId> sources = new ArrayList<>();
-            for (int id = 1; id <= 20; id++) {
-                node.append(id);
-                if (id % 5 == 0) {
-                    sources.add(Objects.requireNonNull(node.sealWhole()));
-                }
-            }
-            node.settle();
-            inflict(damage, folder.path(sources.getFirst()), folder.path(sources.getLast()));
+            List<HistoryFileId> sources = sealFilesOfFiveEvents(node, 1, 4);
+            inflict(damage, folder.path(sources.get(1)), folder.path(sources.getLast()));
 
             HistoryFileId merged = Objects.requireNonNull(node.merge());
-            node.snapshot();
+            assertThat(node.readableIds()).isEqualTo(intact.subList(0, 15));
+            node.settle();
 
             assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(merged);
+            assertThat(node.readableIds()).isEqualTo(intact.subList(0, 15));
             assertThatThrownBy(node::ids).hasMessageContaining("history/" + merged);
-            // Seven events have bytes in the first block.
-            node.trimTo(13);
-            assertThat(node.ids()).hasSize(13);
+            assertThatThrownBy(() -> node.historyFiles.openForSending(merged)).hasMessageContaining("damaged");
+
+            // A leader with an intact copy continues to rewrite the file. The removal moves the lost bytes.
+            node.remove(2);
+            sealFilesOfFiveEvents(node, 21, 2);
+            assertThat(node.merge()).isNotNull();
+            node.remove(12);
+            resealed = Objects.requireNonNull(node.reseal());
+            node.snapshot();
         }
+        intact.removeAll(List.of(2L, 12L));
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            assertThat(node.readableIds()).isEqualTo(intact);
+            assertThat(node.historyFiles.missingOrDamagedFiles()).containsExactly(resealed);
+        }
+    }
+
+    /** The second source has two blocks, and seven of its events have bytes in the damaged one. */
+    @Test
+    void mergeKeepsTheIntactBlocksOfADamagedSource() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            sealFilesOfFiveEvents(node, 1, 1);
+            for (int id = 6; id <= 15; id++) {
+                node.append(id);
+            }
+            Path damaged = folder.path(Objects.requireNonNull(node.sealWhole()));
+            sealFilesOfFiveEvents(node, 16, 1);
+            inflict(Damage.BLOCK, damaged, damaged);
+            List<Long> readable = node.readableIds();
+            assertThat(readable).hasSize(13);
+
+            assertThat(node.merge()).isNotNull();
+            node.settle();
+
+            assertThat(node.readableIds()).isEqualTo(readable);
+        }
+    }
+
+    @Test
+    void repairOfAMergedFileReplacesItsCachedBlocks() throws IOException {
+        SimulatedFileStore otherDisk = new SimulatedFileStore();
+        try (HistoryNode node = new HistoryNode(files, 1);
+                HistoryNode other = new HistoryNode(otherDisk, 1)) {
+            node.create();
+            other.create();
+            sealFilesOfFiveEvents(other, 1, 4);
+            files.delete(folder.path(sealFilesOfFiveEvents(node, 1, 4).get(1)));
+            HistoryFileId merged = Objects.requireNonNull(node.merge());
+            assertThat(other.merge()).isEqualTo(merged);
+            node.settle();
+            other.settle();
+            node.historyFiles.setOptions(new HistoryFileStoreOptions(1 << 20, 0));
+            assertThat(node.readableIds()).hasSize(15);
+
+            byte[] content = otherDisk.content(folder.path(merged));
+            try (IncomingHistoryFile fetched = node.historyFiles.beginReceiving(merged)) {
+                fetched.write(content, 0, content.length);
+                fetched.commit();
+            }
+
+            assertThat(node.ids()).hasSize(20);
+            assertThat(node.historyFiles.missingOrDamagedFiles()).isEmpty();
+        }
+    }
+
+    private static List<HistoryFileId> sealFilesOfFiveEvents(HistoryNode node, int firstId, int count)
+            throws IOException {
+        List<HistoryFileId> sealed = new ArrayList<>();
+        for (int id = firstId; id < firstId + 5 * count; id++) {
+            node.append(id);
+            if (id % 5 == 0) {
+                sealed.add(Objects.requireNonNull(node.sealWhole()));
+            }
+        }
+        node.settle();
+        return sealed;
     }
 
     @Test

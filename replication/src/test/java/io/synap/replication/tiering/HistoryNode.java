@@ -43,6 +43,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -272,6 +273,24 @@ final class HistoryNode implements AutoCloseable {
                     .as("the content of event %d", id)
                     .isTrue();
             ids.add(id);
+        }
+        return ids;
+    }
+
+    /** The ids of the events that can be read, whose content is verified. */
+    List<Long> readableIds() {
+        List<Long> ids = new ArrayList<>();
+        StreamRoom room = Objects.requireNonNull(room());
+        for (long offset = room.ceiling(0); offset >= 0; offset = room.ceiling(offset + 1)) {
+            long id = StoredStreamEvent.idMillis(room.event(offset));
+            try {
+                assertThat(Arrays.equals(value(room, offset), content(id)))
+                        .as("the content of event %d", id)
+                        .isTrue();
+                ids.add(id);
+            } catch (CompletionException e) {
+                assertThat(e).hasCauseInstanceOf(IOException.class);
+            }
         }
         return ids;
     }
