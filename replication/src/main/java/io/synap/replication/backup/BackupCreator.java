@@ -28,6 +28,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
@@ -42,8 +43,9 @@ public final class BackupCreator {
      * The result of copying the snapshot and the log.
      *
      * @param historyFiles the history files that they can refer to
+     * @param hold prevents the deletion of these files
      */
-    private record Copied(StorageManifest manifest, Set<HistoryFileId> historyFiles) {}
+    private record Copied(StorageManifest manifest, Set<HistoryFileId> historyFiles, HistoryFileStore.Pin hold) {}
 
     /** The default timeout for the copy of one history file. */
     public static final Duration HISTORY_FILE_TIMEOUT = Duration.ofMinutes(1);
@@ -74,10 +76,11 @@ public final class BackupCreator {
         // Backups run one at a time, because a second backup into the same folder would mistake this one for an
         // interrupted one.
         synchronized (persistence) {
-            try (HistoryFileStore.Pin _ = persistence.historyFiles().preventAllDeletions()) {
-                // Snapshots and log segments are deleted only while a snapshot is taken, so excluding snapshots keeps
-                // the manifest's files in place.
-                Copied copied = await(persistence.snapshots().runExclusive(() -> copyRunning(persistence, job)));
+            // Snapshots and log segments are deleted only while a snapshot is taken, so excluding snapshots keeps the
+            // manifest's files in place.
+            CompletableFuture<Copied> copying = persistence.snapshots().runExclusive(() -> copyRunning(persistence, job));
+            try {
+                Copied copied = await(copying);
                 // Copying the history files can take hours, so it runs outside the exclusive section.
                 job.copyHistory(copied.historyFiles()::contains, fileTimeout);
                 if (wasLeaderless || isLeaderless.getAsBoolean()) {
@@ -90,6 +93,9 @@ public final class BackupCreator {
             } catch (IOException e) {
                 job.discardIfDiskFull(e);
                 throw e;
+            } finally {
+                // After an interrupt, the hold can still be to come.
+                var _ = copying.thenAccept(copied -> copied.hold().close());
             }
         }
     }
@@ -111,7 +117,8 @@ public final class BackupCreator {
                 .withSegmentAtLeast(end.segment())
                 .copied();
         job.copySnapshotsAndLog(copied, segments, end);
-        return new Copied(copied, Set.copyOf(persistence.historyFiles().filesNeededSinceNewestSnapshot()));
+        Set<HistoryFileId> needed = Set.copyOf(persistence.historyFiles().filesNeededSinceNewestSnapshot());
+        return new Copied(copied, needed, persistence.historyFiles().preventDeletion(needed));
     }
 
     /**

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * after it, and their history files. Thread-safe; its methods block.
  *
  * <p>Opening an export costs one fsync, and copies nothing. It keeps the snapshot and the segments open, so they stay
- * readable if the server deletes them. No history file is deleted until it is closed.
+ * readable if the server deletes them. Its history files are not deleted until it is closed.
  */
 public final class BackupExport implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupExport.class);
@@ -43,10 +43,11 @@ public final class BackupExport implements Closeable {
 
     private final NodePersistence persistence;
     private final FileStore files;
-    private final HistoryFileStore.Pin historyPin;
     private final FileIoBuffer buffer = new FileIoBuffer(BackupChunk.BYTES_MAX);
     private final Deque<OpenFile> openFiles = new ArrayDeque<>();
     private final Deque<HistoryFileId> historyFiles = new ArrayDeque<>();
+
+    private HistoryFileStore.Pin historyPin = () -> {};
 
     /** The read position in the first open file. */
     private long position;
@@ -58,7 +59,6 @@ public final class BackupExport implements Closeable {
     private BackupExport(NodePersistence persistence) {
         this.persistence = persistence;
         this.files = persistence.files();
-        this.historyPin = persistence.historyFiles().preventAllDeletions();
     }
 
     /**
@@ -100,6 +100,8 @@ public final class BackupExport implements Closeable {
             }
         }
         historyFiles.addAll(persistence.historyFiles().filesNeededSinceNewestSnapshot());
+        historyPin = persistence.historyFiles().preventDeletion(historyFiles);
+        // Without a further snapshot, none of these files was deleted before it was held.
         if (!manifest.equals(persistence.manifest().manifest())) {
             throw new IOException("a snapshot has completed meanwhile");
         }
@@ -176,7 +178,7 @@ public final class BackupExport implements Closeable {
     @Override
     public synchronized void close() throws IOException {
         isClosed = true;
-        try (historyPin;
+        try (HistoryFileStore.Pin _ = historyPin;
                 buffer) {
             while (!openFiles.isEmpty()) {
                 openFiles.remove().handle().close();

@@ -6,8 +6,10 @@ import io.synap.replication.tiering.IncomingHistoryFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,6 +40,9 @@ final class HistoryFileReceiver implements Closeable {
 
     /** The files of which the sender has no intact copy. */
     private final Set<HistoryFileId> unavailable = new HashSet<>();
+
+    /** The part of the sender's list that has arrived. */
+    private final List<HistoryFileId> listed = new ArrayList<>();
 
     private boolean awaitsFileList;
 
@@ -112,10 +117,7 @@ final class HistoryFileReceiver implements Closeable {
     void handleResponse(ReplicationMessage.HistoryFileResponse response) throws IOException {
         switch (response) {
             case ReplicationMessage.HistoryFileList list
-            when awaitsFileList -> {
-                awaitsFileList = !list.last();
-                fetch(list.fileIds());
-            }
+            when awaitsFileList -> addListed(list);
             case ReplicationMessage.HistoryFileBytes chunk when chunk.fileId().equals(requested.peek()) -> write(chunk);
             case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId)
             when file == null && fileId.equals(requested.peek()) -> unavailable.add(requested.remove());
@@ -123,6 +125,17 @@ final class HistoryFileReceiver implements Closeable {
                 throw new IOException("it has sent a file that was not requested");
         }
         requestMore();
+    }
+
+    private void addListed(ReplicationMessage.HistoryFileList list) {
+        listed.addAll(list.fileIds());
+        if (list.last()) {
+            awaitsFileList = false;
+            // The hold comes first, so that a file that is found here stays.
+            target.fullSyncHold().keepListed(listed);
+            fetch(listed);
+            listed.clear();
+        }
     }
 
     private void write(ReplicationMessage.HistoryFileBytes chunk) throws IOException {

@@ -40,8 +40,8 @@ import org.slf4j.LoggerFactory;
  * <p>Files are immutable. To erase events, a <em>reseal</em> copies a source file to a new id, with zeros in the erased
  * ranges. A merge is a reseal that copies the ranges of several files, one after another.
  *
- * <p>Failed writes are retried, and too many unwritten bytes apply backpressure to replay. A missing or damaged file
- * fails only the reads that need it, and is listed by {@link #missingOrDamagedFiles} for repair.
+ * <p>Failed writes are retried. Too many unwritten bytes or released files apply backpressure to replay. A missing or
+ * damaged file fails only the reads that need it, and is listed by {@link #missingOrDamagedFiles} for repair.
  */
 public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseable {
     /** Receives the content of a history file. The address is valid only during the call. */
@@ -71,6 +71,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** Released files may take this fraction of {@link #filesMax}. More are added until two snapshots have ended. */
     private static final int RELEASED_FILES_DIVISOR = 8;
+
+    /** The released files that backups and transfers hold may add this fraction to {@link #filesMax}. */
+    private static final int HELD_FILES_DIVISOR = 2;
 
     private static final long STALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long POLL_MILLIS = 100;
@@ -255,14 +258,23 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         return totalBytes == 0 ? HEAP_FILES_MAX : Math.min(HEAP_FILES_MAX, totalBytes / DISK_BYTES_PER_FILE);
     }
 
-    /** Whether small files may be added. The files that wait to be written or deleted count too. */
+    /**
+     * Whether small files may be added. The files that wait to be written or deleted count too. Those that only a backup
+     * or transfer keeps have an allowance of their own, because no snapshot frees them.
+     */
     public boolean hasSpareInodes() {
-        return table.size() < filesMax();
+        long filesMax = filesMax();
+        return table.size() - Math.min(table.heldCount(), filesMax / HELD_FILES_DIVISOR) < filesMax;
     }
 
     /** Whether so many files wait for their deletion, as the sources of merges do, that snapshots must free them. */
     public boolean hasManyReleasedFiles() {
         return table.releasedCount() > filesMax() / RELEASED_FILES_DIVISOR;
+    }
+
+    /** Whether the limit of files is reached, and the next two snapshots free many of them. */
+    public boolean awaitsDeletions() {
+        return hasManyReleasedFiles() && !hasSpareInodes();
     }
 
     /** Reports whether other members' full disks have stopped history from growing. This store then cleans up too. */
@@ -311,7 +323,8 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** Whether a follower or replica may apply the next operation. */
     public boolean hasReplayCapacity() {
-        return unwrittenBytes() < (table.isFailing() ? FAILING_DISK_UNWRITTEN_BYTES_MAX : UNWRITTEN_BYTES_MAX);
+        return unwrittenBytes() < (table.isFailing() ? FAILING_DISK_UNWRITTEN_BYTES_MAX : UNWRITTEN_BYTES_MAX)
+                && !awaitsDeletions();
     }
 
     /** Runs the action once, on any thread, when {@link #hasReplayCapacity} is true. */
@@ -361,7 +374,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         try {
             if (stepped) {
                 var _ = flusher.step();
-            } else if (unwrittenBytes() > 0) {
+            } else if (unwrittenBytes() > 0 || awaitsDeletions()) {
                 table.awaitSignal(signals, POLL_MILLIS);
             }
         } catch (InterruptedException e) {
@@ -445,10 +458,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         return idempotentPin(() -> held.forEach(fileId -> table.adjustHolds(fileId, -1)));
     }
 
-    /** Prevents all deletions. */
-    public Pin preventAllDeletions() {
-        table.adjustGlobalHolds(1);
-        return idempotentPin(() -> table.adjustGlobalHolds(-1));
+    /** Prevents the deletion of the files that the store has at present. */
+    public Pin preventDeletionOfPresentFiles() {
+        return preventDeletion(table.select(_ -> true));
     }
 
     private static Pin idempotentPin(Runnable releaseAction) {

@@ -5,6 +5,7 @@ import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +42,13 @@ final class HistoryFileTable {
 
     private final Map<HistoryFileId, HistoryFileState> states = new LinkedHashMap<>();
     private final SequencedSet<HistoryFileState> unwritten = new LinkedHashSet<>();
-    private final Set<HistoryFileState> released = new LinkedHashSet<>();
+
+    /** The released files without a hold, in the order in which they can be deleted. */
+    private final SequencedSet<HistoryFileState> released = new LinkedHashSet<>();
+
+    /** The released files with a hold, which no snapshot frees. */
+    private final Set<HistoryFileState> held = new HashSet<>();
+
     private final Set<HistoryFileState> unreadable = new LinkedHashSet<>();
 
     /** The serial number of the snapshot that began last, which may be unfinished. */
@@ -50,9 +58,6 @@ final class HistoryFileTable {
     private long newerSnapshotSerial;
 
     private long olderSnapshotSerial;
-
-    /** The number of holds that prevent all deletions, for example during a backup. */
-    private int globalHolds;
 
     /** Counts the wake-ups, so that {@link #awaitSignal} misses none. */
     private long signals;
@@ -67,6 +72,7 @@ final class HistoryFileTable {
     // Written under the lock.
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final AtomicLong finishedWrites = new AtomicLong();
+    private volatile int releasedCount;
     private volatile long lastProgressNanos;
     private volatile boolean failing;
     private volatile boolean closed;
@@ -249,10 +255,6 @@ final class HistoryFileTable {
         reclassify(state);
     }
 
-    synchronized void adjustGlobalHolds(int delta) {
-        globalHolds += delta;
-    }
-
     // --- Files ---
 
     /** Records a file that was found at startup. */
@@ -277,7 +279,8 @@ final class HistoryFileTable {
 
     /** Records that a pinned file could not be read. Returns whether it was considered intact before. */
     synchronized boolean recordReadFailure(HistoryFileState state, IOException failure) {
-        readErrors++;
+        // A replica can request a file that has been merged and deleted since it was listed.
+        readErrors += state.hasFile || state.references > 0 ? 1 : 0;
         boolean wasStored = state.isStored();
         if (failure instanceof MissingHistoryFileException) {
             updateDiskUsage(state, /* exists= */ false, 0);
@@ -360,11 +363,11 @@ final class HistoryFileTable {
      * disk.
      */
     synchronized @Nullable HistoryFileId takeDeletable() {
-        if (globalHolds > 0 || closed) {
+        if (closed) {
             return null;
         }
         for (HistoryFileState state : released) {
-            // The set is in the order of release, so the files after this one wait for a snapshot too.
+            // The files after this one wait for a snapshot too.
             if (state.isNeededFrom(olderSnapshotSerial)) {
                 break;
             }
@@ -447,7 +450,7 @@ final class HistoryFileTable {
     synchronized long reclaimableBytes() {
         long bytes = 0;
         for (HistoryFileState state : released) {
-            if (globalHolds == 0 && state.holds == 0 && state.isNeededFrom(olderSnapshotSerial)) {
+            if (state.isNeededFrom(olderSnapshotSerial)) {
                 // Count at least one byte, so that the result is positive whenever such a file exists.
                 bytes += Math.max(1, state.hasFile ? state.fileBytes : state.length);
             }
@@ -457,12 +460,19 @@ final class HistoryFileTable {
 
     /** The size of the released files on disk, whatever delays their deletion. */
     synchronized long releasedBytes() {
-        return released.stream().mapToLong(state -> state.fileBytes).sum();
+        return Stream.concat(released.stream(), held.stream())
+                .mapToLong(state -> state.fileBytes)
+                .sum();
     }
 
-    /** The number of released files. */
-    synchronized int releasedCount() {
-        return released.size();
+    /** The number of released files without a hold. */
+    int releasedCount() {
+        return releasedCount;
+    }
+
+    /** The number of released files with a hold. */
+    synchronized int heldCount() {
+        return held.size();
     }
 
     // --- Queries ---
@@ -573,7 +583,14 @@ final class HistoryFileTable {
             freeUnlessPinned(state);
         }
         boolean exists = state.hasFile || state.unwritten;
-        addOrRemove(released, state, exists && state.isReleased());
+        boolean isReleased = exists && state.isReleased();
+        boolean wasHeld = held.contains(state);
+        addOrRemove(held, state, isReleased && state.holds > 0);
+        addOrRemove(released, state, isReleased && state.holds == 0);
+        if (wasHeld && released.contains(state) && !state.isNeededFrom(olderSnapshotSerial)) {
+            released.addFirst(state);
+        }
+        releasedCount = released.size();
         addOrRemove(unreadable, state, state.references > 0 && state.isUnreadable());
         if (!exists && state.isReleased() && !state.isHeld()) {
             states.remove(state.id, state);

@@ -209,6 +209,48 @@ class HistoryFullSyncTest {
     }
 
     @Test
+    void replicaThatCatchesUpDeletesTheFilesThatItsReplayHasReleased() {
+        HistoryFileId copied = seal(1).getFirst();
+        pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
+
+        target().release(add(target()));
+        reclaim(pair.replica);
+
+        assertThat(pair.shown).isFalse();
+        assertThat(received()).containsExactly(copied);
+    }
+
+    @Test
+    void repeatedFullSyncDropsTheReceivedFilesThatThePrimaryNoLongerHas() {
+        List<HistoryFileId> mergedAway = seal(4);
+        pair.rate = 1 << 20;
+        pair.runUntil(() -> received().size() >= 2);
+        pair.cut();
+        mergedAway.forEach(source()::release);
+        reclaim(pair.primary);
+        List<HistoryFileId> current = seal(4);
+
+        pair.runUntil(() -> received().contains(current.getFirst()));
+        reclaim(pair.replica);
+
+        assertThat(received()).containsExactly(current.getFirst());
+        awaitCopyWith(current);
+    }
+
+    @Test
+    void fileThatIsDeletedBeforeItsTransferIsNoReadError() {
+        List<HistoryFileId> runs = seal(9);
+        pair.rate = 1 << 20;
+        pair.runUntil(() -> !received().isEmpty());
+
+        source().release(runs.removeLast());
+        reclaim(pair.primary);
+
+        awaitCopyWith(runs);
+        assertThat(source().stats().readErrors()).isZero();
+    }
+
+    @Test
     void fullSyncCompletesAndSkipsStreamSegmentsMissingOrCorruptOnThePrimary() throws IOException {
         List<HistoryFileId> runs = seal(9);
         pair.rate = 1 << 20;

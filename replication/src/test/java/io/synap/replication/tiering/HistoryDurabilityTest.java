@@ -9,6 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.DataDirectory;
+import io.synap.replication.backup.BackupChunk;
+import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.backup.BackupExport;
+import io.synap.replication.backup.BackupReport;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.SimulatedFileStore;
@@ -23,8 +27,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -141,7 +148,7 @@ class HistoryDurabilityTest {
             node.snapshot();
             node.settle();
             assertThat(folder.list()).containsExactlyInAnyOrder(free, held, reserved);
-            try (HistoryFileStore.Pin _ = node.historyFiles.preventAllDeletions()) {
+            try (HistoryFileStore.Pin _ = node.historyFiles.preventDeletion(List.of(free, held))) {
                 node.snapshot();
                 node.settle();
                 assertThat(folder.list()).hasSize(3);
@@ -355,6 +362,106 @@ class HistoryDurabilityTest {
 
             assertThat(folder.list()).containsExactly(merged);
         }
+    }
+
+    @Test
+    void replayPausesAtTheLimitOfFilesUntilSnapshotsHaveFreedTheSourcesOfMerges() throws IOException {
+        files.setTotalBytes(5 << 20);
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            sealSmallFiles(node, 1, 170);
+            assertThat(node.historyFiles.hasReplayCapacity())
+                    .as("with no file that a snapshot could free")
+                    .isTrue();
+
+            assertThat(node.merge()).isNotNull();
+            node.settle();
+            AtomicBoolean isResumed = new AtomicBoolean();
+            node.historyFiles.whenReplayCapacity(() -> isResumed.set(true));
+            assertThat(isResumed).isFalse();
+
+            node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
+            assertThat(isResumed).isTrue();
+        }
+    }
+
+    @Test
+    void mergesDuringTheDownloadOfABackupStayWithinTheLimitOfFiles() throws IOException {
+        files.setTotalBytes(5 << 20);
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            sealSmallFiles(node, 1, 150);
+            node.snapshot();
+            List<HistoryFileId> needed = folder.list();
+            List<HistoryFileId> sent = new ArrayList<>();
+            try (BackupExport export = BackupExport.open(node.persistence)) {
+                mergeWithinTheLimitOfFiles(node, 150);
+
+                Optional<BackupChunk> chunk = export.read(0);
+                for (int number = 1; chunk.isPresent(); number++) {
+                    HistoryFileId fileId = HistoryFileId.parse(chunk.get().file());
+                    if (fileId != null && chunk.get().content().length() > 0) {
+                        sent.add(fileId);
+                    }
+                    chunk = export.read(number);
+                }
+            }
+            assertThat(sent).containsExactlyInAnyOrderElementsOf(needed);
+            node.settle();
+            assertThat(folder.list()).doesNotContainAnyElementsOf(needed);
+        }
+    }
+
+    @Test
+    void mergesDuringALocalBackupStayWithinTheLimitOfFiles() throws Exception {
+        files.setTotalBytes(5 << 20);
+        Path backup = Path.of("/backup");
+        CountDownLatch copying = new CountDownLatch(1);
+        CountDownLatch resumed = new CountDownLatch(1);
+        FileStore slowDisk = hangingDisk("link", copying, resumed);
+        try (HistoryNode node = new HistoryNode(slowDisk, 1)) {
+            node.create();
+            sealSmallFiles(node, 1, 150);
+            FutureTask<BackupReport> report =
+                    new FutureTask<>(() -> BackupCreator.create(node.persistence, slowDisk, backup));
+            Thread.ofPlatform().start(report);
+            try {
+                awaitTrue(() -> {
+                    node.persistence.snapshots().step();
+                    return copying.getCount() == 0;
+                });
+                mergeWithinTheLimitOfFiles(node, 150);
+            } finally {
+                resumed.countDown();
+            }
+            assertThat(report.get().warnings()).isEmpty();
+            node.settle();
+            assertThat(folder.list()).hasSizeLessThan(50);
+        }
+        try (HistoryNode restored = new HistoryNode(files, backup, true, 2)) {
+            assertThat(restored.ids()).hasSize(150);
+        }
+    }
+
+    private static void sealSmallFiles(HistoryNode node, int firstId, int lastId) throws IOException {
+        for (int id = firstId; id <= lastId; id++) {
+            node.append(id);
+            var _ = node.sealWhole();
+        }
+        node.settle();
+    }
+
+    /** Merges the files that a backup holds, and as many more. The store allows 160 files. */
+    private void mergeWithinTheLimitOfFiles(HistoryNode node, int heldFiles) throws IOException {
+        for (int id = heldFiles + 1; id <= 2 * heldFiles; id++) {
+            sealSmallFiles(node, id, id);
+            while (node.merge() != null) {
+                node.idle(Duration.ofSeconds(2), Duration.ofSeconds(1));
+            }
+            assertThat(node.historyFiles.hasSpareInodes()).as("after event %d", id).isTrue();
+            assertThat(node.historyFiles.hasReplayCapacity()).isTrue();
+        }
+        assertThat(folder.list()).hasSizeBetween(heldFiles, heldFiles + 50);
     }
 
     @Test

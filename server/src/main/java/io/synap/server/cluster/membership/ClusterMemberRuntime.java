@@ -214,8 +214,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
     /**
      * Applies a committed record, after waiting until few enough history files (files of older stream events) are
-     * queued for writing. Queued files do not count against the memory limit, so a slow disk must slow the follower
-     * down.
+     * queued for writing or deletion. Queued files do not count against the memory limit, so a slow disk must slow the
+     * follower down.
      */
     private void replayWithBackpressure(WalRecordBuilder record) throws IOException {
         historyFiles.awaitReplayCapacity(() -> closed);

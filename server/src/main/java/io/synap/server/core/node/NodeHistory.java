@@ -291,7 +291,8 @@ public final class NodeHistory {
     }
 
     /**
-     * Makes a write that is about to be refused wait for the due merges, which free the memory of outlines.
+     * Makes a write that is about to be refused wait for the due merges, which free the memory of outlines, and
+     * for the deletion of their sources, which allows further seals.
      *
      * @throws ShardBusyException if merges are due and make progress, and the command can be retried
      */
@@ -301,7 +302,7 @@ public final class NodeHistory {
         if (fileStore != null
                 && !access.hasChanged()
                 && access.transaction.isSafeToRetry()
-                && merger.dueShards() != 0
+                && (merger.dueShards() != 0 || fileStore.awaitsDeletions())
                 && merger.blockedNanos() <= stallNanos()
                 && !isStalled(fileStore)) {
             throw scheduleWakeUpAndCreateBusyError(nextProgress);

@@ -120,7 +120,7 @@ public final class RoomMerger {
         history.signalProgress();
     }
 
-    /** For how long a hung disk or a script has blocked the merges. */
+    /** For how long a hung disk, a script or the wait for snapshots has blocked the merges. */
     public long blockedNanos() {
         long since = blockedSinceNanos;
         return since == 0 ? 0 : System.nanoTime() - since;

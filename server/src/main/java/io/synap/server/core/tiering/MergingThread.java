@@ -50,7 +50,7 @@ final class MergingThread implements AutoCloseable {
 
     /** Starts or wakes the thread if a merge may be due. Only one thread may call it. */
     void wakeIfDue() {
-        if (signal.availablePermits() == 0 && (merger.dueShards() != 0 || merger.blockedNanos() != 0)) {
+        if (signal.availablePermits() == 0 && (merger.dueShards() != 0 || store.awaitsDeletions() || merger.blockedNanos() != 0)) {
             signal.release();
             if (thread.getState() == Thread.State.NEW) {
                 thread.start();
@@ -74,6 +74,10 @@ final class MergingThread implements AutoCloseable {
 
     /** Merges the files of a few rooms in each shard; returns whether there was any progress. */
     private boolean runRound(ShardAccessor access) {
+        if (store.awaitsDeletions()) {
+            merger.onAttempt();
+            return false;
+        }
         long shards = node.role() == ReplicationRole.PRIMARY ? merger.dueShards() : 0;
         if (shards == 0) {
             merger.onProgress();
