@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -23,6 +22,12 @@ import java.util.function.Supplier;
  * has the offset of its oldest file that has not been examined, so a plan does not visit the room's whole history.
  */
 final class RoomMergePlanner {
+
+    /** Decides whether a policy may merge a file of a room. */
+    @FunctionalInterface
+    interface SourceFilter {
+        boolean accepts(HistoryMergePolicy policy, StreamRoom room, SealedHistoryFile file);
+    }
 
     /** The limit of the rooms that one call examines. */
     private static final int ROOMS_PER_PLAN = 16;
@@ -66,7 +71,7 @@ final class RoomMergePlanner {
 
     /** Plans at most one merge for each of the next candidates. A room with a plan moves to the end of the queue. */
     List<ShardHistory.PlannedMerge> plan(
-            HistoryMergePolicy policy, Predicate<HistoryFileId> isReadable, Supplier<HistoryFileId> fileIds) {
+            HistoryMergePolicy policy, SourceFilter filter, Supplier<HistoryFileId> fileIds) {
         while (policy == HistoryMergePolicy.EAGER && candidates.size() < ROOMS_PER_PLAN && !deferred.isEmpty()) {
             Map.Entry<StreamRoom, Long> next = deferred.pollFirstEntry();
             candidates.put(next.getKey(), next.getValue());
@@ -75,9 +80,9 @@ final class RoomMergePlanner {
         for (int left = Math.min(ROOMS_PER_PLAN, candidates.size()); left > 0; left--) {
             Map.Entry<StreamRoom, Long> next = candidates.pollFirstEntry();
             StreamRoom room = next.getKey();
-            List<SealedHistoryFile> sources = select(room, next.getValue(), policy, isReadable);
+            List<SealedHistoryFile> sources = select(room, next.getValue(), policy, filter);
             if (sources.isEmpty()) {
-                deferIfEagerFindsMerge(room, next.getValue(), isReadable);
+                deferIfEagerFindsMerge(room, next.getValue(), filter);
                 continue;
             }
             long firstOffset = sources.getFirst().baseOffset();
@@ -91,18 +96,18 @@ final class RoomMergePlanner {
         return plans;
     }
 
-    private void deferIfEagerFindsMerge(StreamRoom room, long fromOffset, Predicate<HistoryFileId> isReadable) {
-        List<SealedHistoryFile> sources = select(room, fromOffset, HistoryMergePolicy.EAGER, isReadable);
+    private void deferIfEagerFindsMerge(StreamRoom room, long fromOffset, SourceFilter filter) {
+        List<SealedHistoryFile> sources = select(room, fromOffset, HistoryMergePolicy.EAGER, filter);
         if (!sources.isEmpty()) {
             deferred.put(room, sources.getFirst().baseOffset());
         }
     }
 
     private static List<SealedHistoryFile> select(
-            StreamRoom room, long fromOffset, HistoryMergePolicy policy, Predicate<HistoryFileId> isReadable) {
+            StreamRoom room, long fromOffset, HistoryMergePolicy policy, SourceFilter filter) {
         RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
         // The file at this offset can be the last one of a merge.
         int fromIndex = Math.max(0, files.fileIndexOf(fromOffset) - HistoryMergePolicy.SOURCES_MAX + 1);
-        return policy.select(files, fromIndex, ShardHistory.FILE_BYTES_MIN, file -> isReadable.test(file.id()));
+        return policy.select(files, fromIndex, ShardHistory.FILE_BYTES_MIN, file -> filter.accepts(policy, room, file));
     }
 }

@@ -198,10 +198,18 @@ public final class ShardHistory {
     /**
      * Examines a few of the rooms that have got small files, and returns their merges. A merge that is not executed is
      * planned again later. A file that cannot be read is part of none.
+     *
+     * @param isSharedWithOtherShard whether a copy of the room in another shard refers to a file
      */
     public List<PlannedMerge> planMerges(
-            HistoryMergePolicy policy, Predicate<HistoryFileId> isReadable, Supplier<HistoryFileId> fileIds) {
-        return fileTable.merges.plan(policy, isReadable, fileIds);
+            HistoryMergePolicy policy,
+            Predicate<HistoryFileId> isReadable,
+            Predicate<HistoryFileId> isSharedWithOtherShard,
+            Supplier<HistoryFileId> fileIds) {
+        RoomMergePlanner.SourceFilter filter = (mergePolicy, room, file) -> isReadable.test(file.id())
+                && (mergePolicy.mergesSharedFiles()
+                        || !(isSharedWithOtherShard.test(file.id()) || isSharedWithOtherRoom(room, file)));
+        return fileTable.merges.plan(policy, filter, fileIds);
     }
 
     /** Whether another room of this shard, such as a copy, also refers to a file of this room. */

@@ -11,8 +11,9 @@ import java.util.stream.IntStream;
  * <p>The merged file must be larger than its largest source by a fixed factor, which bounds the write amplification.
  * Let the potential of a byte be log2 of the size of its file. A merge raises the mean potential of the bytes that it
  * writes by the entropy of the sources' shares. That is at least 1 if no share exceeds a half, and 0.72 if none exceeds
- * four fifths. From the smallest file to {@link #MERGED_BYTES_MAX}, the potential rises by 11.4. So merges write at
- * most 12 times the sealed bytes if they are lazy, and 16 times if they are eager.
+ * four fifths. From the smallest file to {@link #MERGED_BYTES_MAX}, the potential rises by 11.4. A removed byte
+ * also lowers the potential of the rest of its file, by up to 1.45 in all. So merges write at most 13 times the sealed
+ * bytes if they are lazy, and 18 times if they are eager. A copy of a room counts as sealed anew.
  */
 public enum HistoryMergePolicy {
     /** Writes less, and leaves a room up to about ten small files. */
@@ -37,14 +38,19 @@ public enum HistoryMergePolicy {
         this.largestPercentMax = largestPercentMax;
     }
 
+    /** Whether it merges the files that a room shares with its copies. That frees memory, but takes disk space. */
+    public boolean mergesSharedFiles() {
+        return this == EAGER;
+    }
+
     /**
      * Returns the oldest consecutive files to merge, from an index on; none if no merge is due. The last of them is
      * smaller than {@code smallBytes}, so the files of a room that seals only regular files are never rewritten.
      */
     public List<SealedHistoryFile> select(
-            RoomHistoryFiles files, int fromIndex, long smallBytes, Predicate<SealedHistoryFile> isReadable) {
+            RoomHistoryFiles files, int fromIndex, long smallBytes, Predicate<SealedHistoryFile> isEligible) {
         for (int first = fromIndex; first + sourcesMin <= files.size(); first++) {
-            int count = longestMerge(files, first, smallBytes, isReadable);
+            int count = longestMerge(files, first, smallBytes, isEligible);
             if (count >= sourcesMin) {
                 return IntStream.range(first, first + count)
                         .mapToObj(files::get)
@@ -55,7 +61,7 @@ public enum HistoryMergePolicy {
     }
 
     private int longestMerge(
-            RoomHistoryFiles files, int first, long smallBytes, Predicate<SealedHistoryFile> isReadable) {
+            RoomHistoryFiles files, int first, long smallBytes, Predicate<SealedHistoryFile> isEligible) {
         int longest = 0;
         long bytes = 0;
         long largest = 0;
@@ -70,7 +76,7 @@ public enum HistoryMergePolicy {
             if (largest >= SOURCE_BYTES_MAX
                     || bytes > MERGED_BYTES_MAX
                     || !SealedHistoryFile.canMerge(events, chunks)
-                    || !isReadable.test(file)) {
+                    || !isEligible.test(file)) {
                 break;
             }
             if (file.bytes < smallBytes && 100 * largest <= largestPercentMax * bytes) {

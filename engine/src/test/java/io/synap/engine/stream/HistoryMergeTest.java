@@ -62,7 +62,7 @@ final class HistoryMergeTest {
     }
 
     private Merge plan() {
-        return history.planMerges(HistoryMergePolicy.LAZY, _ -> true, sealed::nextRun)
+        return history.planMerges(HistoryMergePolicy.LAZY, _ -> true, _ -> false, sealed::nextRun)
                 .getFirst()
                 .operation();
     }
@@ -174,13 +174,41 @@ final class HistoryMergeTest {
         assertThat(sealed.apply(current).applied()).isFalse();
     }
 
+    /** The room still has as many files at the same offsets, but the leader has not verified one of them. */
+    @Test
+    void mergeChangesNothingIfASourceWasResealed() {
+        sealFiles(4, 2);
+        Merge outdated = plan();
+        sealed.apply(new StreamOperation.Remove(ROOM, List.of(RoomEngineFixture.id("5-0"))));
+        assertThat(sealed.reseal()).isEqualTo(1);
+
+        assertThat(sealed.apply(outdated).applied()).isFalse();
+        assertThat(history.fileCount()).isEqualTo(4);
+    }
+
+    @Test
+    void filesThatACopySharesAreMergedOnlyByTheEagerPolicy() {
+        sealFiles(4, 1);
+        for (byte[] part : sealed.copyOf("r", RoomEngineFixture.name("copy"))) {
+            assertThat(sealed.apply(part, OperationResultSink.NONE).applied()).isTrue();
+        }
+        sealFiles(4, 1);
+
+        assertThat(sealed.merge(HistoryMergePolicy.LAZY)).isEqualTo(1);
+        assertThat(history.files()).hasSize(5);
+
+        assertThat(sealed.merge(HistoryMergePolicy.EAGER)).isEqualTo(2);
+        assertThat(history.files()).hasSize(2);
+        assertThat(sealed.events("copy")).isEqualTo(sealed.events("r").subList(0, 4));
+    }
+
     @Test
     void unreadableFileKeepsItsIdWhileItsNeighboursAreMerged() {
         sealFiles(9, 1);
         HistoryFileId damaged = SealedRange.of(rooms.room("r")).get(4).fileId();
 
         while (history.hasMergeable(HistoryMergePolicy.LAZY)) {
-            history.planMerges(HistoryMergePolicy.LAZY, id -> !id.equals(damaged), sealed::nextRun)
+            history.planMerges(HistoryMergePolicy.LAZY, id -> !id.equals(damaged), _ -> false, sealed::nextRun)
                     .forEach(plan ->
                             assertThat(sealed.apply(plan.operation()).applied()).isTrue());
         }

@@ -106,7 +106,7 @@ final class SealedRoomFixture implements AutoCloseable {
     int merge(HistoryMergePolicy policy) {
         int count = 0;
         while (history.hasMergeable(policy)) {
-            for (ShardHistory.PlannedMerge plan : history.planMerges(policy, _ -> true, this::nextRun)) {
+            for (ShardHistory.PlannedMerge plan : history.planMerges(policy, _ -> true, _ -> false, this::nextRun)) {
                 byte[] operation = encoded(plan.operation());
                 with(operation, address -> EncodedOperation.setDatabase(address, plan.database()));
                 assertThat(apply(operation, OperationResultSink.NONE).applied()).isTrue();

@@ -78,7 +78,8 @@ public final class BackupCreator {
         synchronized (persistence) {
             // Snapshots and log segments are deleted only while a snapshot is taken, so excluding snapshots keeps the
             // manifest's files in place.
-            CompletableFuture<Copied> copying = persistence.snapshots().runExclusive(() -> copyRunning(persistence, job));
+            CompletableFuture<Copied> copying =
+                    persistence.snapshots().runExclusive(() -> copyRunning(persistence, job));
             try {
                 Copied copied = await(copying);
                 // Copying the history files can take hours, so it runs outside the exclusive section.

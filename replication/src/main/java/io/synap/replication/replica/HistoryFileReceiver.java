@@ -116,8 +116,7 @@ final class HistoryFileReceiver implements Closeable {
 
     void handleResponse(ReplicationMessage.HistoryFileResponse response) throws IOException {
         switch (response) {
-            case ReplicationMessage.HistoryFileList list
-            when awaitsFileList -> addListed(list);
+            case ReplicationMessage.HistoryFileList list when awaitsFileList -> addListed(list);
             case ReplicationMessage.HistoryFileBytes chunk when chunk.fileId().equals(requested.peek()) -> write(chunk);
             case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId)
             when file == null && fileId.equals(requested.peek()) -> unavailable.add(requested.remove());

@@ -187,7 +187,9 @@ final class HistoryFileTable {
      * @param onDisk receives the ranges of the files on disk that have the content; none for content in memory
      */
     synchronized void pinForReading(
-            HistoryFileRange range, Set<HistoryFileState> pinned, BiConsumer<HistoryFileState, HistoryFileRange> onDisk) {
+            HistoryFileRange range,
+            Set<HistoryFileState> pinned,
+            BiConsumer<HistoryFileState, HistoryFileRange> onDisk) {
         pinRange(getOrCreate(range.fileId()), range.position(), range.length(), pinned, onDisk);
     }
 

@@ -67,7 +67,9 @@ final class HistoryWorkload {
                                 ROOM, new Trim(Trim.By.LENGTH, false, EVENTS_KEPT_MIN + random.nextInt(80), 0, 0))
                         : new StreamOperation.Remove(ROOM, List.of(id(Math.max(1, events - random.nextInt(80)))));
             case 5, 6 ->
-                history.planMerges(HistoryMergePolicy.EAGER, _ -> true, () -> HistoryFileId.random(random)).stream()
+                history
+                        .planMerges(HistoryMergePolicy.EAGER, _ -> true, _ -> false, () -> HistoryFileId.random(random))
+                        .stream()
                         .map(ShardHistory.PlannedMerge::operation)
                         .findFirst()
                         .orElse(null);

@@ -118,7 +118,8 @@ class HistoryDamageTest {
             assertThat(node.historyFiles.loadAndPin(List.of(new HistoryFileRange(fileId, 0, 1))))
                     .isCompletedExceptionally();
             // A release without merges can read the file.
-            assertThat(files.content(folder.path(fileId))[HistoryFileFormat.VERSION_OFFSET]).isEqualTo((byte) 1);
+            assertThat(files.content(folder.path(fileId))[HistoryFileFormat.VERSION_OFFSET])
+                    .isEqualTo((byte) 1);
             node.trimTo(2 * RUN_EVENTS - 10);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 10);
         }

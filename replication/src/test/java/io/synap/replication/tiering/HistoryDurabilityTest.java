@@ -458,7 +458,9 @@ class HistoryDurabilityTest {
             while (node.merge() != null) {
                 node.idle(Duration.ofSeconds(2), Duration.ofSeconds(1));
             }
-            assertThat(node.historyFiles.hasSpareInodes()).as("after event %d", id).isTrue();
+            assertThat(node.historyFiles.hasSpareInodes())
+                    .as("after event %d", id)
+                    .isTrue();
             assertThat(node.historyFiles.hasReplayCapacity()).isTrue();
         }
         assertThat(folder.list()).hasSizeBetween(heldFiles, heldFiles + 50);

@@ -172,7 +172,7 @@ final class HistoryNode implements AutoCloseable {
     HistoryFileId merge() throws IOException {
         var plans = shard.streams()
                 .history()
-                .planMerges(HistoryMergePolicy.EAGER, _ -> true, () -> HistoryFileId.random(random));
+                .planMerges(HistoryMergePolicy.EAGER, _ -> true, _ -> false, () -> HistoryFileId.random(random));
         if (plans.isEmpty()) {
             return null;
         }

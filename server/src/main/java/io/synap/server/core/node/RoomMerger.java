@@ -23,8 +23,11 @@ import java.util.random.RandomGenerator;
  */
 public final class RoomMerger {
 
-    /** Merges are eager once files take this fraction of the memory or of the limit of files. */
-    private static final int EAGER_DIVISOR = 2;
+    /** The file index is tight once the files reach this fraction of their limit. */
+    private static final int TIGHT_FILES_DIVISOR = 2;
+
+    /** Outlines that take less than this fraction of the memory are not the reason why it is full. */
+    private static final int TIGHT_MEMORY_DIVISOR = 16;
 
     private final DataNode node;
     private final NodeHistory history;
@@ -49,13 +52,21 @@ public final class RoomMerger {
         return mergedBytes.sum();
     }
 
-    /** Returns the bit set of the served shards that may have a merge; 0 without the feature level or disk space. */
+    /**
+     * Returns the bit set of the served shards that may have a merge; 0 without the feature level or disk space. A
+     * standalone server raises its level only for a tight file index, because earlier releases then refuse its data.
+     */
     public long dueShards() {
         long shards = shardsWithCandidates(HistoryMergePolicy.EAGER);
         if (shards == 0 || !history.mayUseFeatureLevel(FeatureLevel.HISTORY_MERGES) || !history.hasDiskSpace()) {
             return 0;
         }
-        return shardsWithCandidates(policy());
+        if (isFileIndexTight()) {
+            return shards;
+        }
+        return node.featureLevel().allows(FeatureLevel.HISTORY_MERGES)
+                ? shardsWithCandidates(HistoryMergePolicy.LAZY)
+                : 0;
     }
 
     private long shardsWithCandidates(HistoryMergePolicy policy) {
@@ -66,25 +77,31 @@ public final class RoomMerger {
         return shards;
     }
 
-    private HistoryMergePolicy policy() {
+    /** Whether files take half of their limit, or outlines half of the memory that other data leaves to history. */
+    private boolean isFileIndexTight() {
         long files = 0;
-        long bytes = 0;
+        long outlineBytes = 0;
+        long sealableBytes = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             files += historyOf(index).fileCount();
-            bytes += historyOf(index).outlineBytes();
+            outlineBytes += historyOf(index).outlineBytes();
+            sealableBytes += historyOf(index).sealableBytes();
         }
-        long memory = node.budget().messagingMaxBytes();
-        boolean isTight = (memory != 0 && bytes > memory / EAGER_DIVISOR) || files > store().filesMax() / EAGER_DIVISOR;
-        return isTight ? HistoryMergePolicy.EAGER : HistoryMergePolicy.LAZY;
+        DataMemoryBudget budget = node.budget();
+        long freeBytes = Math.min(budget.freeBytes(), budget.messagingFreeBytes(node.engine()));
+        return files > store().filesMax() / TIGHT_FILES_DIVISOR
+                || (outlineBytes > budget.messagingMaxBytes() / TIGHT_MEMORY_DIVISOR
+                        && outlineBytes - sealableBytes > freeBytes);
     }
 
     /** Plans the merges of a few rooms of a shard. Returns empty if the shard is not served, or a script holds it. */
     public Optional<List<PlannedMerge>> plan(int index, ShardAccessor access) {
-        HistoryMergePolicy policy = policy();
+        HistoryMergePolicy policy = isFileIndexTight() ? HistoryMergePolicy.EAGER : HistoryMergePolicy.LAZY;
         List<PlannedMerge> plans = new ArrayList<>();
         long locked = history.sealer().withLockedShard(index, access, _ -> {
-            plans.addAll(
-                    historyOf(index).planMerges(policy, store()::isReadable, () -> HistoryFileId.random(idGenerator)));
+            plans.addAll(historyOf(index)
+                    .planMerges(
+                            policy, store()::isReadable, store()::isShared, () -> HistoryFileId.random(idGenerator)));
             return 1;
         });
         return locked == 0 ? Optional.empty() : Optional.of(plans);

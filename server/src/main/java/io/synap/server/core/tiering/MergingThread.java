@@ -50,7 +50,8 @@ final class MergingThread implements AutoCloseable {
 
     /** Starts or wakes the thread if a merge may be due. Only one thread may call it. */
     void wakeIfDue() {
-        if (signal.availablePermits() == 0 && (merger.dueShards() != 0 || store.awaitsDeletions() || merger.blockedNanos() != 0)) {
+        if (signal.availablePermits() == 0
+                && (merger.dueShards() != 0 || store.awaitsDeletions() || merger.blockedNanos() != 0)) {
             signal.release();
             if (thread.getState() == Thread.State.NEW) {
                 thread.start();

@@ -109,6 +109,35 @@ class SealingFailoverTest {
         }
     }
 
+    @Test
+    @Tag("nightly")
+    void leaderWithFullMemoryMergesOnlyOnceAllMembersHaveTheFeatureLevel() throws Exception {
+        try (ThreeVoterCluster cluster =
+                new ThreeVoterCluster(folder, "memory.max=16mb", "memory.messages_percent_max=1")) {
+            TestServer leader = cluster.member(cluster.leader());
+            FeatureLevel level = leader.node().featureLevel();
+            Eventually.until(() -> level.allows(FeatureLevel.MAX));
+            // The stopped member holds the level back.
+            String stopped = cluster.followers().getFirst();
+            assertThat(cluster.stop(stopped)).isTrue();
+            level.confirm(FeatureLevel.SMALL_ROOM_HISTORY);
+            level.raise(FeatureLevel.SMALL_ROOM_HISTORY);
+            Eventually.until(() -> level.get() == FeatureLevel.SMALL_ROOM_HISTORY);
+
+            try (RespClient client = new RespClient(leader.respPort())) {
+                assertThat(client.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
+                sealSmallFiles(leader.node(), client, 0, 250);
+                assertThat(leader.node().history().merger().dueShards()).isZero();
+                assertThat(leader.node().engine().historyFiles()).hasSize(250);
+
+                cluster.start(stopped);
+
+                Eventually.until(() -> leader.node().engine().historyFiles().size() < 20);
+                assertThat(client.call("XRANGE", "r", "-", "+")).isEqualTo(smallEvents(250));
+            }
+        }
+    }
+
     private static void sealSmallFiles(DataNode node, RespClient client, int from, int to) throws IOException {
         for (int number = from; number < to; number++) {
             assertThat(client.call("XADD", "r", number + "-1", "v", "event " + number))

@@ -3,15 +3,25 @@ package io.synap.server.core.tiering;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.raft.RaftProvider;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.NodeHistory;
 import io.synap.server.data.stream.SmallSealedRooms;
+import io.synap.server.lifecycle.ServerInternals;
 import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +68,7 @@ class HistoryMergingTest {
                     history.sealer().seals(),
                     history.merger().merges(),
                     rewrites);
-            assertThat(rewrites).isBetween(1.0, 16.0);
+            assertThat(rewrites).isBetween(1.0, 18.0);
         }
         try (HistoryServer server = new HistoryServer(data, settings)) {
             for (int room = 0; room < ROOMS; room++) {
@@ -109,10 +119,88 @@ class HistoryMergingTest {
         }
     }
 
+    /** An earlier release can open the data until the level is raised. */
+    @Test
+    void singleServerKeepsItsFeatureLevelWhileItsFilesTakeLittleMemory() throws IOException {
+        try (HistoryServer server = new HistoryServer(data, "memory.max=16mb")) {
+            sealSmallFiles(server, "r", 40);
+
+            assertThat(server.node().history().merger().dueShards()).isZero();
+            assertThat(server.node().engine().historyFiles()).hasSize(40);
+            assertThat(server.node().featureLevel().get()).isEqualTo(FeatureLevel.SMALL_ROOM_HISTORY);
+
+            server.node().featureLevel().raise(FeatureLevel.HISTORY_MERGES);
+            Eventually.until(() -> server.node().engine().historyFiles().size() < 10);
+        }
+    }
+
+    /** The outlines never reach half of the memory, because a room without history has most of it. */
+    @Test
+    void singleServerRaisesItsFeatureLevelBeforeFilesFillTheMemoryThatIsLeft() throws IOException {
+        try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=2")) {
+            server.append("other", 0, 13);
+
+            sealSmallFiles(server, "r", 300);
+
+            Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.HISTORY_MERGES));
+        }
+    }
+
+    @Test
+    void filesThatACopyInAnotherShardSharesAreNotMergedWhileMemoryIsPlentiful() throws IOException {
+        assertThat(TestCluster.shardOf("copy")).isNotEqualTo(TestCluster.shardOf("r"));
+        try (HistoryServer server = new HistoryServer(data)) {
+            sealSmallFiles(server, "r", 4);
+            assertThat(server.redis.call("COPY", "r", "copy")).isEqualTo(1L);
+            Set<HistoryFileId> shared = server.node().engine().historyFiles().keySet();
+
+            server.node().featureLevel().raise(FeatureLevel.HISTORY_MERGES);
+            Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.HISTORY_MERGES));
+            Eventually.until(() -> server.node().history().merger().dueShards() == 0);
+
+            assertThat(server.node().engine().historyFiles().keySet()).isEqualTo(shared);
+        }
+    }
+
+    private static void sealSmallFiles(HistoryServer server, String room, int count) throws IOException {
+        for (int number = 0; number < count; number++) {
+            assertThat(server.redis.call("XADD", room, number + "-1", "v", "x")).isEqualTo(number + "-1");
+            SmallSealedRooms.sealWhole(server.node(), room);
+        }
+    }
+
+    /** The disk allows 400 files, which the sources of merges reach long before two snapshots free them. */
+    @Test
+    void writeWaitsForTheDeletionOfMergedFilesInsteadOfBeingRefused() throws IOException {
+        FileStore disk = new DiskFileStore();
+        FileStore smallDisk = (FileStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
+                    try {
+                        return method.getName().equals("totalBytes") ? 400L << 15 : method.invoke(disk, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+        try (TestServer server = TestServer.restarting(
+                        config -> ServerInternals.startWith(config, smallDisk, RaftProvider.RATIS),
+                        data,
+                        "memory.max=16mb",
+                        "memory.messages_percent_max=" + ROOMS / 20,
+                        "persistence.history.room_memory_bytes=1mb",
+                        "persistence.history.read_timeout_millis=600000");
+                RespClient client = new RespClient(server.respPort())) {
+            for (int number = 0; number < 150; number++) {
+                appendToEachRoom(client, number);
+            }
+            assertThat(server.node().history().sealer().seals()).isGreaterThan(400);
+        }
+    }
+
     /** The name must not change, because a backup contains the file only under that name. */
     @Test
     void missingFileIsNotMergedAndCanBeRestored(@TempDir Path backup) throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
+            server.node().featureLevel().use(FeatureLevel.HISTORY_MERGES, /* isMember= */ false);
             server.append("r", 0, 1);
             SmallSealedRooms.sealWhole(server.node(), "r");
             HistoryFileId first =
