@@ -277,6 +277,11 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         return hasManyReleasedFiles() && !hasSpareInodes();
     }
 
+    /** The number of files that were deleted since the start. */
+    public long deletions() {
+        return table.deletions();
+    }
+
     /** Reports whether other members' full disks have stopped history from growing. This store then cleans up too. */
     public void setQuorumLacksSpace(boolean lacksSpace) {
         quorumLacksSpace = lacksSpace;

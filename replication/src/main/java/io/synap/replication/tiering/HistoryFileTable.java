@@ -72,6 +72,7 @@ final class HistoryFileTable {
     // Written under the lock.
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final AtomicLong finishedWrites = new AtomicLong();
+    private final AtomicLong deletions = new AtomicLong();
     private volatile int releasedCount;
     private volatile long lastProgressNanos;
     private volatile boolean failing;
@@ -377,6 +378,7 @@ final class HistoryFileTable {
                 updateDiskUsage(state, /* exists= */ false, 0);
                 dequeue(state);
                 reclassify(state);
+                deletions.incrementAndGet();
                 return state.id;
             }
         }
@@ -537,6 +539,10 @@ final class HistoryFileTable {
 
     long finishedWrites() {
         return finishedWrites.get();
+    }
+
+    long deletions() {
+        return deletions.get();
     }
 
     /** Whether the last attempt to write a file has failed. */

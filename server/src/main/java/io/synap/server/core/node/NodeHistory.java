@@ -294,19 +294,30 @@ public final class NodeHistory {
      * Makes a write that is about to be refused wait for the due merges, which free the memory of outlines, and
      * for the deletion of their sources, which allows further seals.
      *
+     * @param progressBefore the {@link #mergeProgress} from before the write looked for memory
      * @throws ShardBusyException if merges are due and make progress, and the command can be retried
      */
-    void throwIfMergesCanFreeMemory(ShardAccessor access) {
+    void throwIfMergesCanFreeMemory(long progressBefore, ShardAccessor access) {
         DiskHistoryFileStore fileStore = store;
         CompletableFuture<Void> nextProgress = nextProgressSignal.get();
-        if (fileStore != null
-                && !access.hasChanged()
-                && access.transaction.isSafeToRetry()
-                && (merger.dueShards() != 0 || fileStore.awaitsDeletions())
+        if (fileStore == null || access.hasChanged() || !access.transaction.isSafeToRetry()) {
+            return;
+        }
+        if ((merger.dueShards() != 0 || fileStore.awaitsDeletions())
                 && merger.blockedNanos() <= stallNanos()
                 && !isStalled(fileStore)) {
             throw scheduleWakeUpAndCreateBusyError(nextProgress);
         }
+        // What the write would have waited for has ended meanwhile.
+        if (mergeProgress() != progressBefore) {
+            throw scheduleWakeUpAndCreateBusyError(CompletableFuture.completedFuture(null));
+        }
+    }
+
+    /** A number that grows with each merge, and with each deletion of a file. */
+    long mergeProgress() {
+        DiskHistoryFileStore fileStore = store;
+        return fileStore == null ? 0 : merger.merges() + fileStore.deletions();
     }
 
     /** Whether sealing has stopped, because the disk does not respond. */

@@ -357,6 +357,7 @@ final class WriteAdmissionControl {
             long sparedKey,
             int sparedLength,
             ShardAccessor access) {
+        long mergeProgress = node.history().mergeProgress();
         refreshOrThrowIfDiskFull();
         if (node.history().canFreeMemoryBySealing()) {
             sealUntilFits(neededBytes, overdraft, isKeyWrite, access);
@@ -368,7 +369,7 @@ final class WriteAdmissionControl {
             return;
         }
         if (!isKeyWrite && neededBytes > 0 && neededBytes - overdraft > messagingFreeBytes) {
-            node.history().throwIfMergesCanFreeMemory(access);
+            node.history().throwIfMergesCanFreeMemory(mergeProgress, access);
             throw LimitHitCounter.MESSAGES_MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
@@ -384,7 +385,7 @@ final class WriteAdmissionControl {
                 // it.
                 evictor.throwIfScriptBlocksEviction(neededBytes - freeBytes);
             }
-            node.history().throwIfMergesCanFreeMemory(access);
+            node.history().throwIfMergesCanFreeMemory(mergeProgress, access);
             throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
                     ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? PARTIAL_WRITE_NOTE : "")));

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,7 @@ class HistoryMergingTest {
             for (int room = 0; room < ROOMS; room++) {
                 assertIsComplete(server.redis, room);
             }
+            assertThat(server.node().featureLevel().get()).isEqualTo(FeatureLevel.HISTORY_MERGES);
         }
     }
 
@@ -153,6 +155,7 @@ class HistoryMergingTest {
             sealSmallFiles(server, "r", 4);
             assertThat(server.redis.call("COPY", "r", "copy")).isEqualTo(1L);
             Set<HistoryFileId> shared = server.node().engine().historyFiles().keySet();
+            assertThat(shared).hasSize(4);
 
             server.node().featureLevel().raise(FeatureLevel.HISTORY_MERGES);
             Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.HISTORY_MERGES));
@@ -171,6 +174,7 @@ class HistoryMergingTest {
 
     /** The disk allows 400 files, which the sources of merges reach long before two snapshots free them. */
     @Test
+    @Tag("nightly")
     void writeWaitsForTheDeletionOfMergedFilesInsteadOfBeingRefused() throws IOException {
         FileStore disk = new DiskFileStore();
         FileStore smallDisk = (FileStore) Proxy.newProxyInstance(
@@ -189,7 +193,7 @@ class HistoryMergingTest {
                         "persistence.history.room_memory_bytes=1mb",
                         "persistence.history.read_timeout_millis=600000");
                 RespClient client = new RespClient(server.respPort())) {
-            for (int number = 0; number < 150; number++) {
+            for (int number = 0; number < 300; number++) {
                 appendToEachRoom(client, number);
             }
             assertThat(server.node().history().sealer().seals()).isGreaterThan(400);
