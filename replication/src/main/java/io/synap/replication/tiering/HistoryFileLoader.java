@@ -11,9 +11,9 @@ import io.synap.protocol.tiering.HistoryFileStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -138,7 +138,8 @@ final class HistoryFileLoader {
         private final CompletableFuture<HistoryFileStore.Pin> result;
         private final Set<HistoryFileId> repairAttempted;
         private final Map<HistoryFileState, BitSet> neededBlocks = new LinkedHashMap<>();
-        private final List<HistoryFileState> pinnedFiles = new ArrayList<>();
+        private final List<HistoryFileRange> neededRanges = new ArrayList<>();
+        private final Set<HistoryFileState> pinnedFiles = new LinkedHashSet<>();
         private final List<BlockCache.Block> pinnedBlocks = new ArrayList<>();
 
         Load(
@@ -178,13 +179,9 @@ final class HistoryFileLoader {
 
         /** Pins the files, and determines the blocks that the ranges need. Returns the total size of those blocks. */
         private long pinFilesAndFindBlocks() {
-            Map<HistoryFileId, BitSet> blocksByFile = new HashMap<>();
             for (HistoryFileRange range : ranges) {
                 if (range.length() > 0) {
-                    int last = (range.position() + range.length() - 1) / BLOCK_BYTES;
-                    blocksByFile
-                            .computeIfAbsent(range.fileId(), this::pinFileAndGetBlockSet)
-                            .set(range.position() / BLOCK_BYTES, last + 1);
+                    table.pinForReading(range, pinnedFiles, this::addNeededRange);
                 }
             }
             long bytes = 0;
@@ -196,13 +193,10 @@ final class HistoryFileLoader {
             return bytes;
         }
 
-        /**
-         * Pins a file, and returns the set that collects its needed blocks. If the content is still in memory, the set
-         * is a throwaway.
-         */
-        private BitSet pinFileAndGetBlockSet(HistoryFileId id) {
-            HistoryFileState fileOnDisk = table.pinForReading(id, pinnedFiles);
-            return fileOnDisk == null ? new BitSet() : neededBlocks.computeIfAbsent(fileOnDisk, _ -> new BitSet());
+        private void addNeededRange(HistoryFileState state, HistoryFileRange range) {
+            neededRanges.add(range);
+            int last = (range.position() + range.length() - 1) / BLOCK_BYTES;
+            neededBlocks.computeIfAbsent(state, _ -> new BitSet()).set(range.position() / BLOCK_BYTES, last + 1);
         }
 
         /** Pins all blocks or none, so that waiting loads take no memory. */
@@ -232,6 +226,7 @@ final class HistoryFileLoader {
                 HistoryFileState state = entry.getKey();
                 try (BlockReader reader = new BlockReader(state)) {
                     pinBlocks(reader, entry.getValue());
+                    reader.requireNoLostBytes(neededRanges);
                     if (--remaining == 0) {
                         completeAndReadAhead(reader, entry.getValue());
                     }
@@ -351,7 +346,19 @@ final class HistoryFileLoader {
                     MallocAllocator.free(address);
                     throw e;
                 }
-                return cache.insert(key, address, length);
+                return cache.insert(key, address, length, file.lostBytes(index * BLOCK_BYTES, length));
+            }
+        }
+
+        /** Checks this file's ranges after their blocks were pinned. {@link #pin} opens a file if it has lost bytes there. */
+        void requireNoLostBytes(List<HistoryFileRange> ranges) throws IOException {
+            if (file == null || !file.hasLostBytes()) {
+                return;
+            }
+            for (HistoryFileRange range : ranges) {
+                if (range.fileId().equals(state.id)) {
+                    file.requireNoLostBytes(range.position(), range.length());
+                }
             }
         }
 

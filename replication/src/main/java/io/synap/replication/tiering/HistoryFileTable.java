@@ -5,6 +5,7 @@ import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,7 +14,9 @@ import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Four counters keep a file alive: references by streams, reservations by incoming shard migrations, holds by
  * transfers and reseals, and pins by I/O in flight. A file without references and reservations is "released". A reseal
- * is a copy of a source file with some ranges erased; until it is written, reads use the source.
+ * copies a source file with some ranges erased, or merges several; until it is written, reads use the sources.
  *
  * <p>Each snapshot gets an increasing serial number when it begins. A file that was released before that is referenced
  * neither by the snapshot nor by the log after it. Recovery can use either of the two snapshots in the manifest, so a
@@ -39,7 +42,13 @@ final class HistoryFileTable {
 
     private final Map<HistoryFileId, HistoryFileState> states = new LinkedHashMap<>();
     private final SequencedSet<HistoryFileState> unwritten = new LinkedHashSet<>();
-    private final Set<HistoryFileState> released = new LinkedHashSet<>();
+
+    /** The released files without a hold, in the order in which they can be deleted. */
+    private final SequencedSet<HistoryFileState> released = new LinkedHashSet<>();
+
+    /** The released files with a hold, which no snapshot frees. */
+    private final Set<HistoryFileState> held = new HashSet<>();
+
     private final Set<HistoryFileState> unreadable = new LinkedHashSet<>();
 
     /** The serial number of the snapshot that began last, which may be unfinished. */
@@ -49,9 +58,6 @@ final class HistoryFileTable {
     private long newerSnapshotSerial;
 
     private long olderSnapshotSerial;
-
-    /** The number of holds that prevent all deletions, for example during a backup. */
-    private int globalHolds;
 
     /** Counts the wake-ups, so that {@link #awaitSignal} misses none. */
     private long signals;
@@ -66,6 +72,8 @@ final class HistoryFileTable {
     // Written under the lock.
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final AtomicLong finishedWrites = new AtomicLong();
+    private final AtomicLong deletions = new AtomicLong();
+    private volatile int releasedCount;
     private volatile long lastProgressNanos;
     private volatile boolean failing;
     private volatile boolean closed;
@@ -101,17 +109,25 @@ final class HistoryFileTable {
 
     /** Queues a reseal: a copy of the source file with these ranges erased. */
     synchronized void enqueueReseal(HistoryFileId id, HistoryFileId source, int length, List<HistoryFileRange> erased) {
-        HistoryFileState sourceState = getOrCreate(source);
-        // A replay of this operation after a restart would read the source, so recovery requires that file.
-        sourceState.readByReplay = true;
+        enqueueCopy(id, length, HistoryFileCopy.erasing(getOrCreate(source), length, erased));
+    }
+
+    /** Queues a reseal that consists of these ranges. */
+    synchronized void enqueueMerge(HistoryFileId id, List<HistoryFileRange> ranges) {
+        int length = ranges.stream().mapToInt(HistoryFileRange::length).sum();
+        enqueueCopy(id, length, HistoryFileCopy.merging(ranges, this::getOrCreate));
+    }
+
+    private void enqueueCopy(HistoryFileId id, int length, HistoryFileCopy copy) {
+        // A replay of this operation after a restart would read the sources, so recovery requires those files.
+        copy.sources().forEach(source -> source.readByReplay = true);
         if (!closed && !markAddedByReplayIfPresent(id)) {
             HistoryFileState state = getOrCreate(id);
-            sourceState.holds++;
-            state.source = sourceState;
-            state.erased = List.copyOf(erased);
+            copy.sources().forEach(source -> source.holds++);
+            state.copy = copy;
             enqueue(state, length);
         }
-        reclassify(sourceState);
+        copy.sources().forEach(this::reclassify);
     }
 
     /**
@@ -137,50 +153,63 @@ final class HistoryFileTable {
      * miss.
      */
     synchronized boolean tryReadFromMemory(HistoryFileId id, int position, int length, long target) {
-        for (HistoryFileState state = states.get(id); state != null; state = state.source) {
-            if (state.content != null) {
-                Objects.checkFromIndexSize(position, length, state.length);
-                RawMemory.copy(state.content.address() + position, target, length);
-            } else if (!cache.read(state.id, position, length, target)) {
-                continue;
-            }
-            cacheHits++;
+        HistoryFileState state = states.get(id);
+        boolean isHit = state != null && tryRead(state, position, length, target);
+        cacheHits += isHit ? 1 : 0;
+        cacheMisses += isHit ? 0 : 1;
+        return isHit;
+    }
+
+    private boolean tryRead(HistoryFileState state, int position, int length, long target) {
+        if (state.content != null) {
+            Objects.checkFromIndexSize(position, length, state.length);
+            RawMemory.copy(state.content.address() + position, target, length);
             return true;
         }
-        cacheMisses++;
-        return false;
+        if (cache.read(state.id, position, length, target)) {
+            return true;
+        }
+        if (state.copy == null) {
+            return false;
+        }
+        RawMemory.fill(target, length, (byte) 0);
+        for (HistoryFileCopy.Part part : state.copy.partsWithin(position, length)) {
+            if (!tryRead(part.source(), part.sourcePosition(), part.length(), target + part.position() - position)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**
-     * Pins a file, and the reseal sources that its reads depend on.
+     * Pins the file of a range, and the reseal sources that a read of the range depends on.
      *
-     * @param pinned receives the files that the caller must unpin
-     * @return the file on disk that has the content; null if the content is in memory
+     * @param pinned the files that the caller has pinned and must unpin, to which this adds
+     * @param onDisk receives the ranges of the files on disk that have the content; none for content in memory
      */
-    synchronized @Nullable HistoryFileState pinForReading(HistoryFileId id, List<HistoryFileState> pinned) {
-        HistoryFileState state = getOrCreate(id);
-        while (true) {
-            state.pins++;
-            pinned.add(state);
-            if (!state.unwritten) {
-                return state;
-            }
-            if (state.source == null) {
-                return null;
-            }
-            state = state.source;
-        }
+    synchronized void pinForReading(
+            HistoryFileRange range,
+            Set<HistoryFileState> pinned,
+            BiConsumer<HistoryFileState, HistoryFileRange> onDisk) {
+        pinRange(getOrCreate(range.fileId()), range.position(), range.length(), pinned, onDisk);
     }
 
-    /**
-     * The ranges that are erased in a pinned file, but which {@link #tryReadFromMemory} can still find in its sources.
-     */
-    synchronized List<HistoryFileRange> erasedRanges(HistoryFileState state) {
-        List<HistoryFileRange> erased = new ArrayList<>();
-        for (HistoryFileState current = state; current != null; current = current.source) {
-            erased.addAll(current.erased);
+    private static void pinRange(
+            HistoryFileState state,
+            int position,
+            int length,
+            Set<HistoryFileState> pinned,
+            BiConsumer<HistoryFileState, HistoryFileRange> onDisk) {
+        if (pinned.add(state)) {
+            state.pins++;
         }
-        return erased;
+        if (!state.unwritten) {
+            onDisk.accept(state, new HistoryFileRange(state.id, position, length));
+        } else if (state.copy != null) {
+            for (HistoryFileCopy.Part part : state.copy.partsWithin(position, length)) {
+                pinRange(part.source(), part.sourcePosition(), part.length(), pinned, onDisk);
+            }
+        }
     }
 
     synchronized HistoryFileState pin(HistoryFileId id) {
@@ -229,10 +258,6 @@ final class HistoryFileTable {
         reclassify(state);
     }
 
-    synchronized void adjustGlobalHolds(int delta) {
-        globalHolds += delta;
-    }
-
     // --- Files ---
 
     /** Records a file that was found at startup. */
@@ -257,7 +282,8 @@ final class HistoryFileTable {
 
     /** Records that a pinned file could not be read. Returns whether it was considered intact before. */
     synchronized boolean recordReadFailure(HistoryFileState state, IOException failure) {
-        readErrors++;
+        // A replica can request a file that has been merged and deleted since it was listed.
+        readErrors += state.hasFile || state.references > 0 ? 1 : 0;
         boolean wasStored = state.isStored();
         if (failure instanceof MissingHistoryFileException) {
             updateDiskUsage(state, /* exists= */ false, 0);
@@ -268,20 +294,20 @@ final class HistoryFileTable {
     }
 
     /**
-     * Claims and pins the next file to write, or from a long queue a batch of small files. A reseal is never in a batch,
-     * and is skipped until its source file is written.
+     * Claims and pins the next file to write, or from a long queue a batch of small files. A reseal is skipped until
+     * its source files are written.
      */
     synchronized List<HistoryFileState> claimNextUnwritten() {
         int filesMax = failing || unwritten.size() < BATCH_FILES_MAX ? 1 : BATCH_FILES_MAX;
         List<HistoryFileState> batch = new ArrayList<>();
         long bytes = 0;
         for (HistoryFileState state : unwritten) {
-            if (!closed && !state.claimed && (state.source == null || (batch.isEmpty() && !state.source.unwritten))) {
+            if (!closed && !state.claimed && state.sources().stream().noneMatch(source -> source.unwritten)) {
                 state.claimed = true;
                 state.pins++;
                 batch.add(state);
                 bytes += state.length;
-                if (state.source != null || batch.size() == filesMax || bytes >= BATCH_BYTES) {
+                if (batch.size() == filesMax || bytes >= BATCH_BYTES) {
                     break;
                 }
             }
@@ -308,7 +334,7 @@ final class HistoryFileTable {
         notifyAll();
     }
 
-    /** Gives up on a reseal whose source is lost, so that it does not block snapshots. The file counts as missing. */
+    /** Gives up on a reseal whose sources are lost, so that it does not block snapshots. The file counts as missing. */
     synchronized void abandonReseal(HistoryFileState state) {
         writeErrors++;
         dequeue(state);
@@ -316,8 +342,8 @@ final class HistoryFileTable {
     }
 
     /**
-     * Removes a file from the write queue. This counts as progress, clears {@link #failing}, and releases the hold on a
-     * reseal's source.
+     * Removes a file from the write queue. This counts as progress, clears {@link #failing}, and releases the holds on a
+     * reseal's sources.
      */
     private void dequeue(HistoryFileState state) {
         if (unwritten.remove(state)) {
@@ -327,9 +353,9 @@ final class HistoryFileTable {
             finishedWrites.incrementAndGet();
             lastProgressNanos = System.nanoTime();
             failing = false;
-            if (state.source != null) {
-                state.source.holds--;
-                reclassify(state.source);
+            for (HistoryFileState source : state.sources()) {
+                source.holds--;
+                reclassify(source);
             }
             signal();
         }
@@ -340,11 +366,11 @@ final class HistoryFileTable {
      * disk.
      */
     synchronized @Nullable HistoryFileId takeDeletable() {
-        if (globalHolds > 0 || closed) {
+        if (closed) {
             return null;
         }
         for (HistoryFileState state : released) {
-            // The set is in the order of release, so the files after this one wait for a snapshot too.
+            // The files after this one wait for a snapshot too.
             if (state.isNeededFrom(olderSnapshotSerial)) {
                 break;
             }
@@ -352,6 +378,7 @@ final class HistoryFileTable {
                 updateDiskUsage(state, /* exists= */ false, 0);
                 dequeue(state);
                 reclassify(state);
+                deletions.incrementAndGet();
                 return state.id;
             }
         }
@@ -414,10 +441,11 @@ final class HistoryFileTable {
      * @throws IOException if an attempt to write the file or one of its sources has failed
      */
     synchronized boolean checkWriteFinished(HistoryFileState state) throws IOException {
-        for (HistoryFileState current = state; current != null && current.unwritten; current = current.source) {
-            if (current.writeFailure != null) {
-                throw new IOException(current.writeFailure.getMessage(), current.writeFailure);
-            }
+        if (state.writeFailure != null) {
+            throw new IOException(state.writeFailure.getMessage(), state.writeFailure);
+        }
+        for (HistoryFileState source : state.unwritten ? state.sources() : List.<HistoryFileState>of()) {
+            var _ = checkWriteFinished(source);
         }
         return !state.unwritten;
     }
@@ -426,7 +454,7 @@ final class HistoryFileTable {
     synchronized long reclaimableBytes() {
         long bytes = 0;
         for (HistoryFileState state : released) {
-            if (globalHolds == 0 && state.holds == 0 && state.isNeededFrom(olderSnapshotSerial)) {
+            if (state.isNeededFrom(olderSnapshotSerial)) {
                 // Count at least one byte, so that the result is positive whenever such a file exists.
                 bytes += Math.max(1, state.hasFile ? state.fileBytes : state.length);
             }
@@ -436,7 +464,19 @@ final class HistoryFileTable {
 
     /** The size of the released files on disk, whatever delays their deletion. */
     synchronized long releasedBytes() {
-        return released.stream().mapToLong(state -> state.fileBytes).sum();
+        return Stream.concat(released.stream(), held.stream())
+                .mapToLong(state -> state.fileBytes)
+                .sum();
+    }
+
+    /** The number of released files without a hold. */
+    int releasedCount() {
+        return releasedCount;
+    }
+
+    /** The number of released files with a hold. */
+    synchronized int heldCount() {
+        return held.size();
     }
 
     // --- Queries ---
@@ -459,6 +499,11 @@ final class HistoryFileTable {
     synchronized long fileBytes(HistoryFileId id) {
         HistoryFileState state = states.get(id);
         return state == null ? 0 : state.fileBytes;
+    }
+
+    synchronized int contentLength(HistoryFileId id) {
+        HistoryFileState state = states.get(id);
+        return state == null ? 0 : Math.max(0, state.length);
     }
 
     synchronized List<HistoryFileId> unreadableFiles() {
@@ -494,6 +539,10 @@ final class HistoryFileTable {
 
     long finishedWrites() {
         return finishedWrites.get();
+    }
+
+    long deletions() {
+        return deletions.get();
     }
 
     /** Whether the last attempt to write a file has failed. */
@@ -542,7 +591,14 @@ final class HistoryFileTable {
             freeUnlessPinned(state);
         }
         boolean exists = state.hasFile || state.unwritten;
-        addOrRemove(released, state, exists && state.isReleased());
+        boolean isReleased = exists && state.isReleased();
+        boolean wasHeld = held.contains(state);
+        addOrRemove(held, state, isReleased && state.holds > 0);
+        addOrRemove(released, state, isReleased && state.holds == 0);
+        if (wasHeld && released.contains(state) && !state.isNeededFrom(olderSnapshotSerial)) {
+            released.addFirst(state);
+        }
+        releasedCount = released.size();
         addOrRemove(unreadable, state, state.references > 0 && state.isUnreadable());
         if (!exists && state.isReleased() && !state.isHeld()) {
             states.remove(state.id, state);
@@ -555,8 +611,7 @@ final class HistoryFileTable {
                 buffers.release(state.content);
             }
             state.content = null;
-            state.source = null;
-            state.erased = List.of();
+            state.copy = null;
         }
     }
 

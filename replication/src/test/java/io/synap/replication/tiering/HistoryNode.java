@@ -9,6 +9,7 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.tiering.HistoryMergePolicy;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.Bytes;
@@ -42,6 +43,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -153,6 +155,31 @@ final class HistoryNode implements AutoCloseable {
         return reseal.fileId();
     }
 
+    /** Seals all events in memory. Null if there are none. */
+    @Nullable
+    HistoryFileId sealWhole() throws IOException {
+        StreamRoom room = Objects.requireNonNull(room());
+        if (room.unsealedBytes() == 0) {
+            return null;
+        }
+        var seal = shard.streams().history().wholeRoomSeal(room, HistoryFileId.random(random));
+        apply(seal);
+        return seal.fileId();
+    }
+
+    /** Null if no merge is due. */
+    @Nullable
+    HistoryFileId merge() throws IOException {
+        var plans = shard.streams()
+                .history()
+                .planMerges(HistoryMergePolicy.EAGER, _ -> true, _ -> false, () -> HistoryFileId.random(random));
+        if (plans.isEmpty()) {
+            return null;
+        }
+        apply(plans.getFirst().operation());
+        return plans.getFirst().operation().fileId();
+    }
+
     void trimTo(int length) throws IOException {
         apply(new StreamOperation.TrimRoom(ROOM, new Trim(Trim.By.LENGTH, false, length, 0, 0)));
     }
@@ -246,6 +273,24 @@ final class HistoryNode implements AutoCloseable {
                     .as("the content of event %d", id)
                     .isTrue();
             ids.add(id);
+        }
+        return ids;
+    }
+
+    /** The ids of the events that can be read, whose content is verified. */
+    List<Long> readableIds() {
+        List<Long> ids = new ArrayList<>();
+        StreamRoom room = Objects.requireNonNull(room());
+        for (long offset = room.ceiling(0); offset >= 0; offset = room.ceiling(offset + 1)) {
+            long id = StoredStreamEvent.idMillis(room.event(offset));
+            try {
+                assertThat(Arrays.equals(value(room, offset), content(id)))
+                        .as("the content of event %d", id)
+                        .isTrue();
+                ids.add(id);
+            } catch (CompletionException e) {
+                assertThat(e).hasCauseInstanceOf(IOException.class);
+            }
         }
         return ids;
     }

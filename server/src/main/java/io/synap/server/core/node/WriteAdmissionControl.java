@@ -372,6 +372,7 @@ final class WriteAdmissionControl {
                     ErrorCode.OUT_OF_MEMORY,
                     "the process has reached the memory limit of its container or machine; lower memory.max"));
         }
+        long mergeProgress = node.history().mergeProgress();
         refreshOrThrowIfDiskFull();
         if (node.history().canFreeMemoryBySealing()) {
             sealUntilFits(neededBytes, overdraft, isKeyWrite, access);
@@ -383,6 +384,7 @@ final class WriteAdmissionControl {
             return;
         }
         if (!isKeyWrite && neededBytes > 0 && neededBytes - overdraft > messagingFreeBytes) {
+            node.history().throwIfMergesCanFreeMemory(mergeProgress, access);
             throw LimitHitCounter.MESSAGES_MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
@@ -398,6 +400,7 @@ final class WriteAdmissionControl {
                 // it.
                 evictor.throwIfScriptBlocksEviction(neededBytes - freeBytes);
             }
+            node.history().throwIfMergesCanFreeMemory(mergeProgress, access);
             throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
                     ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? PARTIAL_WRITE_NOTE : "")));
