@@ -66,6 +66,13 @@ public record SmallRoomsBenchmark(String id, int roomCount, int eventsPerRoom, l
         }
         var _ = HistoryRooms.awaitSealed(server);
         recordValue(env, "files", "history files", "files", server.metric("synap_history_files"));
+        String written = "synap_history_written_bytes_total{operation=\"%s\"}";
+        recordValue(
+                env,
+                "amplification",
+                "merged bytes / sealed bytes",
+                "×",
+                server.metric(written.formatted("merge")) / server.metric(written.formatted("seal")));
         recordValue(
                 env,
                 "outlines",

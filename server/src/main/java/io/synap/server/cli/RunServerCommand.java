@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,10 +50,7 @@ final class RunServerCommand implements Callable<Integer> {
         SynapServer server = start(loaded);
         running = server;
         RetainedHeapLimit.watch(server.isClusterMember(), RequestHeapBudget.GLOBAL::reservedBytes);
-        new ProcessMemoryGuard(ProcessMetrics::anonymousBytes, ProcessMetrics::memoryLimitBytes).start(() -> {
-            SynapServer current = running;
-            return current == null ? null : current.dataNode();
-        });
+        startMemoryGuard();
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         LoggingSetup.started();
@@ -89,6 +87,18 @@ final class RunServerCommand implements Callable<Integer> {
             LOG.info("{}, after a restart within the process", server.describe());
         }
         return !stopping;
+    }
+
+    /** Clients can fill the buffers within milliseconds, so their whole budget counts as used. */
+    private void startMemoryGuard() {
+        LongSupplier processBytes = () -> {
+            SynapServer current = running;
+            return ProcessMetrics.anonymousBytes() + (current == null ? 0 : current.freeRespBufferBytes());
+        };
+        new ProcessMemoryGuard(processBytes, ProcessMetrics::memoryLimitBytes).start(() -> {
+            SynapServer current = running;
+            return current == null ? null : current.dataNode();
+        });
     }
 
     private void stopRunning() {

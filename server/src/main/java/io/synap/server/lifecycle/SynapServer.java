@@ -549,6 +549,12 @@ public final class SynapServer {
         return respPort;
     }
 
+    /** The memory that buffers of the Redis protocol may still take. */
+    public long freeRespBufferBytes() {
+        RespServer current = resp;
+        return current == null ? 0 : current.buffers().freeBytes();
+    }
+
     public DataNode dataNode() {
         return storage.node();
     }

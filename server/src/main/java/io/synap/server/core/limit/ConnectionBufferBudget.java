@@ -52,6 +52,10 @@ public final class ConnectionBufferBudget {
         return usedBytes.get();
     }
 
+    public long freeBytes() {
+        return Math.max(0, bytesMax - usedBytes.get());
+    }
+
     /** Whether more than half is used, so that connections should wait instead of using more. */
     public boolean isOverHalfFull() {
         return usedBytes.get() > bytesMax / 2;

@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * runtime. The <em>excess</em> is the number of bytes above the limit.
  *
  * <p>{@link ProcessMemoryGuard} sets a <em>ceiling</em>, which replaces the limit while it is lower. It also limits
- * the physical pages of the data, and the buffers of connections.
+ * the physical pages of the data.
  */
 public final class DataMemoryBudget {
     /** The length to which a consumer's error text is truncated when memory is exhausted. */
@@ -34,7 +34,6 @@ public final class DataMemoryBudget {
     private volatile long maxBytes;
     private volatile long ceilingBytes = Long.MAX_VALUE;
     private volatile long pageBytesMax = Long.MAX_VALUE;
-    private volatile long bufferBytesMax = Long.MAX_VALUE;
     private volatile EvictionPolicy policy;
     private volatile int messagingPercentMax = 100;
     private volatile boolean evictionSuspended;
@@ -75,15 +74,6 @@ public final class DataMemoryBudget {
 
     void setPageBytesMax(long bytes) {
         pageBytesMax = bytes;
-    }
-
-    void setBufferBytesMax(long bytes) {
-        bufferBytesMax = bytes;
-    }
-
-    /** The size of the connections' buffers for which the process has memory left. */
-    public long bufferBytesMax() {
-        return bufferBytesMax;
     }
 
     /** The size of the pages that the data may still take; negative above their limit. */

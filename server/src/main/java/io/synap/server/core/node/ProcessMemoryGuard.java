@@ -26,7 +26,7 @@ public final class ProcessMemoryGuard {
 
     /**
      * The share of the limit that is left to the kernel's buffers, to mapped code, and to growth between two checks.
-     * The launcher limits a JIT compilation to half of it, and the buffers of connections get a quarter.
+     * The launcher limits a JIT compilation to half of it.
      */
     private static final int MARGIN_DIVISOR = 16;
 
@@ -48,7 +48,7 @@ public final class ProcessMemoryGuard {
     private boolean hasWarned;
 
     /**
-     * @param processBytes the resident memory that the kernel cannot drop
+     * @param processBytes the resident memory that the kernel cannot drop, and what buffers may add between two checks
      * @param processLimitBytes the size at which the kernel kills the process; 0 if there is none
      */
     public ProcessMemoryGuard(LongSupplier processBytes, LongSupplier processLimitBytes) {
@@ -79,15 +79,12 @@ public final class ProcessMemoryGuard {
         if (limit == 0) {
             budget.setCeilingBytes(Long.MAX_VALUE);
             budget.setPageBytesMax(Long.MAX_VALUE);
-            budget.setBufferBytesMax(Long.MAX_VALUE);
             return INTERVAL_MILLIS_MAX;
         }
         // The data is read first, so that a concurrent write lowers the result.
         long used = budget.usedBytes();
-        long margin = Math.min(limit / MARGIN_DIVISOR, MARGIN_BYTES_MAX);
-        long headroom = limit - margin - processBytes.getAsLong();
+        long headroom = limit - Math.min(limit / MARGIN_DIVISOR, MARGIN_BYTES_MAX) - processBytes.getAsLong();
         budget.setPageBytesMax(reservedBytes + headroom);
-        budget.setBufferBytesMax(Math.max(0, headroom) + margin / 4);
         if (headroom >= 0 || peakExcessBytes == 0) {
             dataBytesMax = used + headroom;
         } else {

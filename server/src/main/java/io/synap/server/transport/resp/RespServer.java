@@ -101,7 +101,7 @@ public final class RespServer {
     }
 
     /** The buffers of all connections. */
-    ConnectionBufferBudget buffers() {
+    public ConnectionBufferBudget buffers() {
         return shared.buffers();
     }
 

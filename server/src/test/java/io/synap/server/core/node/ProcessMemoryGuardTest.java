@@ -55,14 +55,6 @@ final class ProcessMemoryGuardTest {
     }
 
     @Test
-    void buffersGetWhatTheProcessHasLeftAndAQuarterOfTheMargin() {
-        assertThat(check(100, 450)).isEqualTo(130);
-        assertThat(budget.bufferBytesMax()).isEqualTo(38 * MIB);
-        assertThat(check(100, 490)).isEqualTo(90);
-        assertThat(budget.bufferBytesMax()).isEqualTo(8 * MIB);
-    }
-
-    @Test
     void nothingFitsWhileASnapshotHoldsFlushedKeysAboveTheThreshold() {
         assertThat(check(0, 480)).isZero();
         assertThat(budget.freeBytes()).isLessThan(16);

@@ -106,12 +106,9 @@ public final class ConnectionBufferAccounting {
 
     /**
      * Returns whether buffer memory is low. Deleted values that are still being sent count too, as far as they exceed
-     * the free data memory. It is also low if the process is near its own limit.
+     * the free data memory.
      */
     public boolean isMemoryLow() {
-        if (budget.usedBytes() > node.budget().bufferBytesMax()) {
-            return true;
-        }
         long deletedButUnsentBytes = node.engine().retainedBytes();
         // The first test is a shortcut that counts all such deleted values. The second counts only the part that
         // exceeds the free data memory.
