@@ -49,6 +49,12 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     @FunctionalInterface
     public interface Replayer {
         void replay(WalRecordBuilder record) throws IOException;
+
+        /**
+         * Runs before each entry of another member. Only this method may wait for a snapshot, because a snapshot waits
+         * for {@link ReplicatedLog#sequences}, which advance at the end of an entry.
+         */
+        default void beforeEntry() throws IOException {}
     }
 
     /**
@@ -336,6 +342,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         if (failure.isSet() || (leaderTerm != NOT_LEADING && !isOwnEntry)) {
             stepDown(new IllegalStateException("another member leads"));
             return false;
+        }
+        if (!isOwnEntry) {
+            replayer.beforeEntry();
         }
         if (!applier.accept(commitTerm, entry)) {
             if (isOwnEntry) {

@@ -97,6 +97,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     private volatile boolean quorumLacksSpace;
     private volatile boolean hasRefusedAppend;
+    private volatile boolean pausesOnlyBetweenEntries;
 
     private DiskHistoryFileStore(HistoryFolder folder, HistoryFileStoreOptions options, boolean stepped, Clock clock) {
         this.folder = folder;
@@ -329,7 +330,33 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Whether a follower or replica may apply the next operation. */
     public boolean hasReplayCapacity() {
         return unwrittenBytes() < (table.isFailing() ? FAILING_DISK_UNWRITTEN_BYTES_MAX : UNWRITTEN_BYTES_MAX)
-                && !awaitsDeletions();
+                && !pausesRecordsForDeletions();
+    }
+
+    /** Whether {@link #hasReplayCapacity} is false until snapshots have freed files. */
+    public boolean pausesRecordsForDeletions() {
+        return !pausesOnlyBetweenEntries && pausesReplayForDeletions();
+    }
+
+    private boolean pausesReplayForDeletions() {
+        return awaitsDeletions();
+    }
+
+    /**
+     * Leaves the wait for deletions to {@link #awaitDeletions}. A cluster member needs this: its snapshots cannot end
+     * within a Raft entry, or while it catches up from another member's write-ahead log.
+     */
+    public void pauseForDeletionsOnlyBetweenEntries() {
+        pausesOnlyBetweenEntries = true;
+    }
+
+    /** Waits while replay must pause for deletions, unless the caller has stopped. */
+    public void awaitDeletions(BooleanSupplier stopped) throws IOException {
+        while (pausesReplayForDeletions() && !stopped.getAsBoolean()) {
+            if (!awaitProgress() && stepped) {
+                return;
+            }
+        }
     }
 
     /** Runs the action once, on any thread, when {@link #hasReplayCapacity} is true. */

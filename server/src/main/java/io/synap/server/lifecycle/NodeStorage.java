@@ -192,6 +192,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence
                     .snapshots()
                     .setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
+            persistence.historyFiles().pauseForDeletionsOnlyBetweenEntries();
         }
         ReplicaRegistry replicas =
                 new ReplicaRegistry(storage, new ReplicationClocks(node.scheduler()::nanoTime, node.time()::now));

@@ -194,7 +194,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 MemberFullSync.newPromotionPolicy(dependencies.config(), storage()),
                 storage(),
                 log,
-                this::replayWithBackpressure,
+                new BackpressuredReplayer(),
                 new RoleHandler(),
                 this::memberStatus);
         raftNode.enableEarlyElections(() -> node.featureLevel().allows(FeatureLevel.FORCED_ELECTIONS));
@@ -213,13 +213,21 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     /**
-     * Applies a committed record, after waiting until few enough history files (files of older stream events) are
+     * Applies committed records, after waiting until few enough history files (files of older stream events) are
      * queued for writing or deletion. Queued files do not count against the memory limit, so a slow disk must slow the
      * follower down.
      */
-    private void replayWithBackpressure(WalRecordBuilder record) throws IOException {
-        historyFiles.awaitReplayCapacity(() -> closed);
-        node.replay(record);
+    private final class BackpressuredReplayer implements ReplicatedLog.Replayer {
+        @Override
+        public void beforeEntry() throws IOException {
+            historyFiles.awaitDeletions(() -> closed);
+        }
+
+        @Override
+        public void replay(WalRecordBuilder record) throws IOException {
+            historyFiles.awaitReplayCapacity(() -> closed);
+            node.replay(record);
+        }
     }
 
     /**
