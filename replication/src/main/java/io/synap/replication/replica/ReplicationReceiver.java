@@ -12,6 +12,7 @@ import io.synap.replication.log.WalRecordReassembler;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.OptionalLong;
@@ -461,6 +462,10 @@ public final class ReplicationReceiver implements Closeable {
         if (storage.log().capacity() != LogCapacity.ENOUGH
                 || !storage.historyFiles().hasDiskSpace()) {
             updateStatus(PrimaryStatus.Stage.STREAMING, "no space is left on the disk of this replica");
+        } else if (storage.historyFiles().pausesRecordsForDeletions()
+                && !status.problem().equals(DiskHistoryFileStore.DELETION_PAUSE_MESSAGE)) {
+            LOG.info(DiskHistoryFileStore.DELETION_PAUSE_MESSAGE);
+            updateStatus(PrimaryStatus.Stage.STREAMING, DiskHistoryFileStore.DELETION_PAUSE_MESSAGE);
         }
     }
 

@@ -414,6 +414,7 @@ public final class Snapshotter implements AutoCloseable {
             appendedAtLastAttempt = appendedAtStart;
             lastAttemptNanos = nowNanos();
             snapshotInProgress = false;
+            historyFiles.onSnapshotAttemptEnded(/* hasFailed= */ consecutiveFailures > 0);
         }
     }
 

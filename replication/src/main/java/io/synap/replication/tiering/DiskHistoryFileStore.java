@@ -53,6 +53,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Replay is paused while the unwritten files exceed this size. */
     public static final long UNWRITTEN_BYTES_MAX = 64L << 20;
 
+    public static final String DELETION_PAUSE_MESSAGE =
+            "replay pauses at the limit of history files, until snapshots have freed the unused ones";
+
     private static final Logger LOG = LoggerFactory.getLogger(DiskHistoryFileStore.class);
     /**
      * The higher limit that applies while writes fail. Replay must continue then, because a later operation may trim a
@@ -98,6 +101,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     private volatile boolean quorumLacksSpace;
     private volatile boolean hasRefusedAppend;
     private volatile boolean pausesOnlyBetweenEntries;
+    private volatile boolean hasLastSnapshotFailed;
 
     private DiskHistoryFileStore(HistoryFolder folder, HistoryFileStoreOptions options, boolean stepped, Clock clock) {
         this.folder = folder;
@@ -338,8 +342,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         return !pausesOnlyBetweenEntries && pausesReplayForDeletions();
     }
 
+    /** After a failed snapshot, the next one can be minutes away. Replay then exceeds the limit of files instead. */
     private boolean pausesReplayForDeletions() {
-        return awaitsDeletions();
+        return awaitsDeletions() && !hasLastSnapshotFailed;
     }
 
     /**
@@ -352,6 +357,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** Waits while replay must pause for deletions, unless the caller has stopped. */
     public void awaitDeletions(BooleanSupplier stopped) throws IOException {
+        if (pausesReplayForDeletions() && !stopped.getAsBoolean()) {
+            LOG.info(DELETION_PAUSE_MESSAGE);
+        }
         while (pausesReplayForDeletions() && !stopped.getAsBoolean()) {
             if (!awaitProgress() && stepped) {
                 return;
@@ -605,6 +613,12 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Records that the snapshot with this serial number was added to the manifest. */
     public void onSnapshotAddedToManifest(long snapshotSerial) {
         table.onSnapshotAddedToManifest(snapshotSerial);
+    }
+
+    /** Records the outcome of a running server's attempt to take a snapshot. */
+    public void onSnapshotAttemptEnded(boolean hasFailed) {
+        hasLastSnapshotFailed = hasFailed;
+        wakeCapacityWaiters();
     }
 
     /** The bytes of the files whose deletion waits only for snapshots. */

@@ -386,6 +386,28 @@ class HistoryDurabilityTest {
     }
 
     @Test
+    void replayContinuesBeyondTheLimitOfFilesWhileSnapshotsFail() throws IOException {
+        files.setTotalBytes(5 << 20);
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            sealSmallFiles(node, 1, 170);
+            assertThat(node.merge()).isNotNull();
+            node.settle();
+            AtomicBoolean isResumed = new AtomicBoolean();
+            node.historyFiles.whenReplayCapacity(() -> isResumed.set(true));
+            assertThat(isResumed).isFalse();
+
+            files.fillUpFor(file -> file.toString().endsWith(".writing"));
+            assertThatThrownBy(node::snapshot).isInstanceOf(IOException.class);
+            assertThat(isResumed).isTrue();
+
+            files.fillUpFor(_ -> false);
+            node.snapshot();
+            assertThat(node.historyFiles.hasReplayCapacity()).isFalse();
+        }
+    }
+
+    @Test
     void mergesDuringTheDownloadOfABackupStayWithinTheLimitOfFiles() throws IOException {
         files.setTotalBytes(5 << 20);
         try (HistoryNode node = new HistoryNode(files, 1)) {
