@@ -45,6 +45,10 @@ final class HistoryReclaimPolicy {
         boolean mustTrimLog =
                 logBytes > Math.max(snapshotBytes, historyFiles.spareDiskBytes()) && historyFiles.isInUse();
         long reclaimableBytes = historyFiles.reclaimableBytes();
+        if (reclaimableBytes > 0 && historyFiles.needsDeletions()) {
+            // Writes or replay wait for this snapshot, so there is no pause.
+            return true;
+        }
         boolean urgent = mustTrimLog
                 || historyFiles.isFull()
                 || !historyFiles.hasSpareInodes()

@@ -389,6 +389,7 @@ public final class Snapshotter implements AutoCloseable {
 
     private SnapshotInfo takeSnapshot() throws IOException {
         snapshotInProgress = true;
+        historyFiles.onSnapshotAttemptStarted();
         long startNanos = System.nanoTime();
         long logBytesAtStart = log.storedBytes();
         long appendedAtStart = log.appended();

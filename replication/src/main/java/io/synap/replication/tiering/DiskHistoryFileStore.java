@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -93,6 +94,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     private final List<Runnable> writeListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> unavailableListeners = new CopyOnWriteArrayList<>();
     private final Queue<Runnable> capacityWaiters = new ConcurrentLinkedQueue<>();
+    private final AtomicLong successfulSnapshots = new AtomicLong();
     private volatile HistoryFileStoreOptions options;
 
     /** The size of the newest snapshot. */
@@ -101,6 +103,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     private volatile boolean quorumLacksSpace;
     private volatile boolean hasRefusedAppend;
     private volatile boolean pausesOnlyBetweenEntries;
+    private volatile boolean isSnapshotRunning;
     private volatile boolean hasLastSnapshotFailed;
 
     private DiskHistoryFileStore(HistoryFolder folder, HistoryFileStoreOptions options, boolean stepped, Clock clock) {
@@ -268,8 +271,13 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * or transfer keeps have an allowance of their own, because no snapshot frees them.
      */
     public boolean hasSpareInodes() {
+        return spareInodes() > 0;
+    }
+
+    /** Negative if the limit is exceeded. */
+    private long spareInodes() {
         long filesMax = filesMax();
-        return table.size() - Math.min(table.heldCount(), filesMax / HELD_FILES_DIVISOR) < filesMax;
+        return filesMax - table.size() + Math.min(table.heldCount(), filesMax / HELD_FILES_DIVISOR);
     }
 
     /** Whether so many files wait for their deletion, as the sources of merges do, that snapshots must free them. */
@@ -280,6 +288,25 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Whether the limit of files is reached, and the next two snapshots free many of them. */
     public boolean awaitsDeletions() {
         return hasManyReleasedFiles() && !hasSpareInodes();
+    }
+
+    /**
+     * Whether the limit of files is reached, and the next two snapshots allow further seals or merges. Unlike {@link
+     * #awaitsDeletions}, a few released files are enough.
+     */
+    public boolean needsDeletions() {
+        long spare = spareInodes();
+        return spare <= 0 && (spare + table.releasedCount() > 0 || hasManyReleasedFiles());
+    }
+
+    /** Whether a snapshot is running, and the previous one has not failed. */
+    public boolean isSnapshotAdvancing() {
+        return isSnapshotRunning && !hasLastSnapshotFailed;
+    }
+
+    /** A number that grows with each successful snapshot, and with each deletion of a file. */
+    public long reclaimProgress() {
+        return successfulSnapshots.get() + deletions();
     }
 
     /** The number of files that were deleted since the start. */
@@ -615,9 +642,17 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         table.onSnapshotAddedToManifest(snapshotSerial);
     }
 
-    /** Records the outcome of a running server's attempt to take a snapshot. */
+    /** Records that a running server attempts a snapshot. */
+    public void onSnapshotAttemptStarted() {
+        isSnapshotRunning = true;
+    }
+
     public void onSnapshotAttemptEnded(boolean hasFailed) {
+        if (!hasFailed) {
+            successfulSnapshots.incrementAndGet();
+        }
         hasLastSnapshotFailed = hasFailed;
+        isSnapshotRunning = false;
         wakeCapacityWaiters();
     }
 

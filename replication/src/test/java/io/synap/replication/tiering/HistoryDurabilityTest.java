@@ -407,6 +407,28 @@ class HistoryDurabilityTest {
         }
     }
 
+    /** The store allows 160 files, and 80 more that are held. */
+    @Test
+    void fewReleasedFilesAtTheLimitAreFreedWithoutAPauseWhileReplayContinues() throws IOException {
+        files.setTotalBytes(5 << 20);
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            sealSmallFiles(node, 1, 128);
+            try (HistoryFileStore.Pin _ = node.historyFiles.preventDeletionOfPresentFiles()) {
+                sealSmallFiles(node, 129, 240);
+                node.trimTo(112);
+                assertThat(node.historyFiles.needsDeletions()).isFalse();
+
+                node.trimTo(96);
+                assertThat(node.historyFiles.needsDeletions()).isTrue();
+                assertThat(node.historyFiles.hasReplayCapacity()).isTrue();
+
+                node.idle(Duration.ofMillis(5), Duration.ofMillis(1));
+                assertThat(node.historyFiles.hasSpareInodes()).isTrue();
+            }
+        }
+    }
+
     @Test
     void mergesDuringTheDownloadOfABackupStayWithinTheLimitOfFiles() throws IOException {
         files.setTotalBytes(5 << 20);

@@ -295,7 +295,7 @@ public final class NodeHistory {
      * for the deletion of their sources, which allows further seals.
      *
      * @param progressBefore the {@link #mergeProgress} from before the write looked for memory
-     * @throws ShardBusyException if merges are due and make progress, and the command can be retried
+     * @throws ShardBusyException if the merges or snapshots make progress, and the command can be retried
      */
     void throwIfMergesCanFreeMemory(long progressBefore, ShardAccessor access) {
         DiskHistoryFileStore fileStore = store;
@@ -303,7 +303,7 @@ public final class NodeHistory {
         if (fileStore == null || access.hasChanged() || !access.transaction.isSafeToRetry()) {
             return;
         }
-        if ((merger.dueShards() != 0 || fileStore.awaitsDeletions())
+        if ((merger.dueShards() != 0 || fileStore.needsDeletions())
                 && merger.blockedNanos() <= stallNanos()
                 && !isStalled(fileStore)) {
             throw scheduleWakeUpAndCreateBusyError(nextProgress);

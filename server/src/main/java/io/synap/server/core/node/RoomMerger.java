@@ -124,20 +124,20 @@ public final class RoomMerger {
         return executed > 0;
     }
 
-    /** Records that merges are due. Unless {@link #onProgress} follows, they count as blocked from then on. */
+    /** Records that merges or deletions are due. Unless {@link #onProgress} follows, they count as blocked from then on. */
     public void onAttempt() {
         if (blockedSinceNanos == 0) {
             blockedSinceNanos = System.nanoTime();
         }
     }
 
-    /** Records that files were merged or that no merge is due, and retries the writes that wait for memory. */
+    /** Records that the due work has advanced or that none is due, and retries the writes that wait for memory. */
     public void onProgress() {
         blockedSinceNanos = 0;
         history.signalProgress();
     }
 
-    /** For how long a hung disk, a script or the wait for snapshots has blocked the merges. */
+    /** For how long a hung disk, a script or the lack of snapshots has blocked the merges or deletions. */
     public long blockedNanos() {
         long since = blockedSinceNanos;
         return since == 0 ? 0 : System.nanoTime() - since;

@@ -41,6 +41,9 @@ final class MergingThread implements AutoCloseable {
     /** Set under this object's lock, which the thread holds while it uses the engine. */
     private volatile boolean closed;
 
+    /** Used only by the thread. */
+    private long lastReclaimProgress;
+
     MergingThread(DataNode node, DiskHistoryFileStore store) {
         this.node = node;
         this.store = store;
@@ -51,7 +54,7 @@ final class MergingThread implements AutoCloseable {
     /** Starts or wakes the thread if a merge may be due. Only one thread may call it. */
     void wakeIfDue() {
         if (signal.availablePermits() == 0
-                && (merger.dueShards() != 0 || store.awaitsDeletions() || merger.blockedNanos() != 0)) {
+                && (merger.dueShards() != 0 || store.needsDeletions() || merger.blockedNanos() != 0)) {
             signal.release();
             if (thread.getState() == Thread.State.NEW) {
                 thread.start();
@@ -75,13 +78,9 @@ final class MergingThread implements AutoCloseable {
 
     /** Merges the files of a few rooms in each shard; returns whether there was any progress. */
     private boolean runRound(ShardAccessor access) {
-        if (store.awaitsDeletions()) {
-            merger.onAttempt();
-            return false;
-        }
-        long shards = node.role() == ReplicationRole.PRIMARY ? merger.dueShards() : 0;
+        long shards = node.role() == ReplicationRole.PRIMARY && !store.awaitsDeletions() ? merger.dueShards() : 0;
         if (shards == 0) {
-            merger.onProgress();
+            recordDeletionProgress();
         }
         boolean madeProgress = false;
         for (; shards != 0 && !closed; shards &= shards - 1) {
@@ -92,6 +91,18 @@ final class MergingThread implements AutoCloseable {
             }
         }
         return madeProgress;
+    }
+
+    /** Keeps writes waiting for deletions as long as snapshots advance, however long these take. */
+    private void recordDeletionProgress() {
+        boolean isSnapshotAdvancing = store.isSnapshotAdvancing();
+        long reclaimProgress = store.reclaimProgress();
+        if (isSnapshotAdvancing || reclaimProgress != lastReclaimProgress || !store.needsDeletions()) {
+            merger.onProgress();
+        } else {
+            merger.onAttempt();
+        }
+        lastReclaimProgress = reclaimProgress;
     }
 
     private boolean mergeInShard(int index, ShardAccessor access) {
