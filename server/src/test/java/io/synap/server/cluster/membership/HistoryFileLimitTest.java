@@ -155,8 +155,8 @@ final class HistoryFileLimitTest {
             snapshotLock.lock();
             try {
                 deleteRooms(client, 1);
-                Eventually.until(
-                        () -> snapshotLock.hasQueuedThreads() && history.merger().blockedNanos() == 0);
+                Eventually.until(() ->
+                        snapshotLock.hasQueuedThreads() && history.merger().blockedNanos() == 0);
                 Thread.ofPlatform().start(write);
                 // A waiting write is retried once or twice a second.
                 Eventually.until(() -> write.isDone() || history.throttledWriteCount() >= 10);
