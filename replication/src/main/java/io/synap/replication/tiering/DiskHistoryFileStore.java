@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -52,6 +53,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** Replay is paused while the unwritten files exceed this size. */
     public static final long UNWRITTEN_BYTES_MAX = 64L << 20;
+
+    public static final String DELETION_PAUSE_MESSAGE =
+            "replay pauses at the limit of history files, until snapshots have freed the unused ones";
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskHistoryFileStore.class);
     /**
@@ -90,6 +94,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     private final List<Runnable> writeListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> unavailableListeners = new CopyOnWriteArrayList<>();
     private final Queue<Runnable> capacityWaiters = new ConcurrentLinkedQueue<>();
+    private final AtomicLong successfulSnapshots = new AtomicLong();
     private volatile HistoryFileStoreOptions options;
 
     /** The size of the newest snapshot. */
@@ -97,6 +102,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     private volatile boolean quorumLacksSpace;
     private volatile boolean hasRefusedAppend;
+    private volatile boolean pausesOnlyBetweenEntries;
+    private volatile boolean isSnapshotRunning;
+    private volatile boolean hasLastSnapshotFailed;
 
     private DiskHistoryFileStore(HistoryFolder folder, HistoryFileStoreOptions options, boolean stepped, Clock clock) {
         this.folder = folder;
@@ -263,8 +271,13 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * or transfer keeps have an allowance of their own, because no snapshot frees them.
      */
     public boolean hasSpareInodes() {
+        return spareInodes() > 0;
+    }
+
+    /** Negative if the limit is exceeded. */
+    private long spareInodes() {
         long filesMax = filesMax();
-        return table.size() - Math.min(table.heldCount(), filesMax / HELD_FILES_DIVISOR) < filesMax;
+        return filesMax - table.size() + Math.min(table.heldCount(), filesMax / HELD_FILES_DIVISOR);
     }
 
     /** Whether so many files wait for their deletion, as the sources of merges do, that snapshots must free them. */
@@ -275,6 +288,25 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Whether the limit of files is reached, and the next two snapshots free many of them. */
     public boolean awaitsDeletions() {
         return hasManyReleasedFiles() && !hasSpareInodes();
+    }
+
+    /**
+     * Whether the limit of files is reached, and the next two snapshots allow further seals or merges. Unlike {@link
+     * #awaitsDeletions}, a few released files are enough.
+     */
+    public boolean needsDeletions() {
+        long spare = spareInodes();
+        return spare <= 0 && (spare + table.releasedCount() > 0 || hasManyReleasedFiles());
+    }
+
+    /** Whether a snapshot is running, and the previous one has not failed. */
+    public boolean isSnapshotAdvancing() {
+        return isSnapshotRunning && !hasLastSnapshotFailed;
+    }
+
+    /** A number that grows with each successful snapshot, and with each deletion of a file. */
+    public long reclaimProgress() {
+        return successfulSnapshots.get() + deletions();
     }
 
     /** The number of files that were deleted since the start. */
@@ -329,7 +361,37 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Whether a follower or replica may apply the next operation. */
     public boolean hasReplayCapacity() {
         return unwrittenBytes() < (table.isFailing() ? FAILING_DISK_UNWRITTEN_BYTES_MAX : UNWRITTEN_BYTES_MAX)
-                && !awaitsDeletions();
+                && !pausesRecordsForDeletions();
+    }
+
+    /** Whether {@link #hasReplayCapacity} is false until snapshots have freed files. */
+    public boolean pausesRecordsForDeletions() {
+        return !pausesOnlyBetweenEntries && pausesReplayForDeletions();
+    }
+
+    /** After a failed snapshot, the next one can be minutes away. Replay then exceeds the limit of files instead. */
+    private boolean pausesReplayForDeletions() {
+        return awaitsDeletions() && !hasLastSnapshotFailed;
+    }
+
+    /**
+     * Leaves the wait for deletions to {@link #awaitDeletions}. A cluster member needs this: its snapshots cannot end
+     * within a Raft entry, or while it catches up from another member's write-ahead log.
+     */
+    public void pauseForDeletionsOnlyBetweenEntries() {
+        pausesOnlyBetweenEntries = true;
+    }
+
+    /** Waits while replay must pause for deletions, unless the caller has stopped. */
+    public void awaitDeletions(BooleanSupplier stopped) throws IOException {
+        if (pausesReplayForDeletions() && !stopped.getAsBoolean()) {
+            LOG.info(DELETION_PAUSE_MESSAGE);
+        }
+        while (pausesReplayForDeletions() && !stopped.getAsBoolean()) {
+            if (!awaitProgress() && stepped) {
+                return;
+            }
+        }
     }
 
     /** Runs the action once, on any thread, when {@link #hasReplayCapacity} is true. */
@@ -578,6 +640,20 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Records that the snapshot with this serial number was added to the manifest. */
     public void onSnapshotAddedToManifest(long snapshotSerial) {
         table.onSnapshotAddedToManifest(snapshotSerial);
+    }
+
+    /** Records that a running server attempts a snapshot. */
+    public void onSnapshotAttemptStarted() {
+        isSnapshotRunning = true;
+    }
+
+    public void onSnapshotAttemptEnded(boolean hasFailed) {
+        if (!hasFailed) {
+            successfulSnapshots.incrementAndGet();
+        }
+        hasLastSnapshotFailed = hasFailed;
+        isSnapshotRunning = false;
+        wakeCapacityWaiters();
     }
 
     /** The bytes of the files whose deletion waits only for snapshots. */
