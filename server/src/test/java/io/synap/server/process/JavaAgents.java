@@ -23,7 +23,7 @@ public final class JavaAgents {
     }
 
     /** The options of the JVM of a server with this data folder. */
-    static List<String> options(Path data) throws IOException {
+    public static List<String> options(Path data) throws IOException {
         if (!Files.exists(folder(data))) {
             return List.of();
         }

@@ -25,9 +25,14 @@ public final class CheapPasswordHashing implements BeforeAllCallback, BeforeEach
     private static final PasswordHash.Cost ONE_ROUND = new PasswordHash.Cost(FULL.memoryKib(), 1);
     private static final PasswordHash.Cost CHEAP = new PasswordHash.Cost(256, 1);
 
+    /** Lowers the cost in a JVM that runs without JUnit. */
+    public static void enable() {
+        PasswordHash.cost = CHEAP;
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) {
-        PasswordHash.cost = CHEAP;
+        enable();
     }
 
     @Override
