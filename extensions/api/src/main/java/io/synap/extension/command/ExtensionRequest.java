@@ -34,6 +34,14 @@ public record ExtensionRequest(
         /** @throws SynapException NO_PERMISSION */
         void require(Permission permission, String project);
 
+        /** Declares that the request's writes so far were an implicit creation or a record of the attempt, so that a retry is safe. */
+        default void markUnchanged() {}
+
+        /** Returns the error for a handler that writes its own error reply. It does not say "not executed" after a change. */
+        default SynapException errorToReport(SynapException error) {
+            return error;
+        }
+
         default boolean mayReadRoom(String room) {
             return false;
         }

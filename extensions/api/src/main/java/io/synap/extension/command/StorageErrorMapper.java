@@ -20,24 +20,11 @@ public final class StorageErrorMapper {
                             case INDETERMINATE -> ErrorCode.DURABILITY_UNKNOWN;
                             case INVALID, REJECTED, FAULT -> ErrorCode.INTERNAL;
                         });
-        return new SynapException(code, failed.detail());
+        return withoutRedirect(new SynapException(code, failed.detail()));
     }
 
-    /**
-     * Replaces MOVED and SHARD_MOVING, and returns other errors as they are. Both promise that nothing was executed, which
-     * holds only for a handler's last call.
-     */
-    public static SynapException mapMigrationError(SynapException error, boolean mayHaveWritten) {
-        if (!isMigrationError(error)) {
-            return error;
-        }
-        return mayHaveWritten
-                ? new SynapException(
-                        ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed")
-                : new SynapException(ErrorCode.SHARD_MOVING);
-    }
-
-    public static boolean isMigrationError(SynapException error) {
-        return error.code() == ErrorCode.MOVED || error.code() == ErrorCode.SHARD_MOVING;
+    /** Replaces MOVED by SHARD_MOVING, because a handler cannot be forwarded once it has started. Other errors stay. */
+    public static SynapException withoutRedirect(SynapException error) {
+        return error.code() == ErrorCode.MOVED ? new SynapException(ErrorCode.SHARD_MOVING) : error;
     }
 }

@@ -10,6 +10,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.replication.backup.BackupChunk;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.Optional;
 
@@ -28,21 +29,26 @@ final class BackupRpcs {
     record ReadRequest(long exportId, long chunkNumber) {}
 
     static final ShardGroupRpc<NoBody, GroupLayout> LAYOUT = ShardGroupRpc.of(
-            "backup layout", Idempotence.IDEMPOTENT, NO_BODY, fields(GroupLayout.class, INT64, INT64, INT64, BYTES));
+            "backup layout",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            NO_BODY,
+            fields(GroupLayout.class, INT64, INT64, INT64, BYTES));
 
     /** Opens an export under this id, with all writes that the group has acknowledged. */
     static final ShardGroupRpc<Long, NoBody> OPEN =
-            ShardGroupRpc.of("open backup", Idempotence.IDEMPOTENT, INT64, NO_BODY);
+            ShardGroupRpc.of("open backup", Effect.WRITE, Idempotence.IDEMPOTENT, INT64, NO_BODY);
 
     /** Returns no chunk at the end of the export. */
     static final ShardGroupRpc<ReadRequest, Optional<BackupChunk>> READ = ShardGroupRpc.of(
             "read backup",
+            Effect.NONE,
             Idempotence.DEDUPLICATED,
             fields(ReadRequest.class, INT64, INT64),
             fields(BackupChunk.class, SHORT_STRING, BYTES).withPresenceFlag());
 
     static final ShardGroupRpc<Long, NoBody> CLOSE =
-            ShardGroupRpc.of("close backup", Idempotence.IDEMPOTENT, INT64, NO_BODY);
+            ShardGroupRpc.of("close backup", Effect.WRITE, Idempotence.IDEMPOTENT, INT64, NO_BODY);
 
     private BackupRpcs() {}
 }

@@ -6,13 +6,14 @@ import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 
 /** The RPC of the {@link ClockCorrectionStore}. Stateless. */
 final class ClockRpcs {
     /** Makes a leader step its group's clock to its wall clock. Returns the step in milliseconds. */
     static final ShardGroupRpc<NoBody, Long> CORRECT = ShardGroupRpc.of(
-                    "correct clock", Idempotence.IDEMPOTENT, NO_BODY, INT64)
+                    "correct clock", Effect.WRITE, Idempotence.IDEMPOTENT, NO_BODY, INT64)
             .sinceLevel(FeatureLevel.CLOCK_CORRECTION);
 
     private ClockRpcs() {}

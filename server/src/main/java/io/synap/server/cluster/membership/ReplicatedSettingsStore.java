@@ -16,6 +16,7 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -83,7 +84,7 @@ public final class ReplicatedSettingsStore {
         });
         liveSettings.setReplicator(changes -> {
             long beginNanos = node.scheduler().nanoTime();
-            return sync.rpc().start(_ -> commitDirectChanges(sync, changes, beginNanos));
+            return sync.rpc().start(RequestEffects.NONE, _ -> commitDirectChanges(sync, changes, beginNanos));
         });
     }
 

@@ -12,6 +12,7 @@ import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.Map;
 import java.util.Optional;
@@ -31,12 +32,13 @@ final class SettingsRpcs {
 
     /** The request has the caller's values, and the response those of group 1. */
     static final ShardGroupRpc<Map<String, TimedValue>, Map<String, TimedValue>> READ = ShardGroupRpc.of(
-                    "read settings", Idempotence.IDEMPOTENT, VALUES, VALUES)
+                    "read settings", Effect.NONE, Idempotence.IDEMPOTENT, VALUES, VALUES)
             .sinceLevel(FeatureLevel.SHARED_STATE);
 
     /** Returns all committed values. */
     static final ShardGroupRpc<WriteSettingsRequest, Map<String, TimedValue>> WRITE = ShardGroupRpc.of(
                     "write settings",
+                    Effect.WRITE,
                     Idempotence.DEDUPLICATED,
                     fields(WriteSettingsRequest.class, BOOLEAN, VALUES, RpcAttempt.TRAILER),
                     VALUES)
@@ -44,7 +46,7 @@ final class SettingsRpcs {
 
     /** Makes a group pull the settings from group 1. */
     static final ShardGroupRpc<NoBody, NoBody> PULL = ShardGroupRpc.of(
-                    "pull settings", Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
+                    "pull settings", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
             .sinceLevel(FeatureLevel.SHARED_STATE);
 
     private SettingsRpcs() {}

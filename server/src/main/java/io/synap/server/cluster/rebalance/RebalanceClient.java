@@ -3,18 +3,18 @@ package io.synap.server.cluster.rebalance;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.scheduler.ClusterScheduler;
-import io.synap.replication.scheduler.Deadline;
 import io.synap.server.cluster.rebalance.RebalanceRpcs.StartRebalanceRequest;
 import io.synap.server.cluster.sharding.RpcRefusedException;
+import io.synap.server.cluster.sharding.RpcRetries;
 import io.synap.server.cluster.sharding.ShardLeaderClient;
 import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Sends requests to the {@link RebalanceCoordinator} from any member. Thread-safe. Its methods block, and retry during
@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class RebalanceClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
     private final ShardLeaderClientFactory clientFactory;
 
@@ -37,58 +36,51 @@ public final class RebalanceClient {
      * @param drainedGroups the groups that must end up with no shards
      * @param isDryRun whether to plan only
      */
-    public Rebalance start(List<Integer> drainedGroups, boolean isDryRun) throws IOException {
-        return call(RebalanceRpcs.START, new StartRebalanceRequest(drainedGroups, isDryRun), /* isWrite= */ !isDryRun);
+    public Rebalance start(List<Integer> drainedGroups, boolean isDryRun) {
+        return call(
+                isDryRun ? RebalanceRpcs.START.asRead() : RebalanceRpcs.START,
+                new StartRebalanceRequest(drainedGroups, isDryRun));
     }
 
     /** The running or the last rebalance. */
-    public Rebalance status() throws IOException {
-        return call(RebalanceRpcs.STATUS, NoBody.INSTANCE, /* isWrite= */ false);
+    public Rebalance status() {
+        return call(RebalanceRpcs.STATUS, NoBody.INSTANCE);
     }
 
     /** Cancels the running rebalance; its current migration still finishes. */
-    public Rebalance cancel() throws IOException {
-        return call(RebalanceRpcs.CANCEL, NoBody.INSTANCE, /* isWrite= */ true);
+    public Rebalance cancel() {
+        return call(RebalanceRpcs.CANCEL, NoBody.INSTANCE);
     }
 
-    private <Q> Rebalance call(ShardGroupRpc<Q, Rebalance> rpc, Q request, boolean isWrite) throws IOException {
+    private <Q> Rebalance call(ShardGroupRpc<Q, Rebalance> rpc, Q request) {
         ClusterScheduler scheduler = clientFactory.node().scheduler();
-        Deadline deadline = scheduler.deadline(ELECTION_TIMEOUT);
-        boolean mayHaveWritten = false;
+        RpcRetries retries =
+                new RpcRetries(rpc, scheduler, scheduler.deadline(ELECTION_TIMEOUT), RequestEffects.ofThread());
         while (true) {
-            AtomicBoolean isSent = new AtomicBoolean();
-            try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
-                return coordinator.call(rpc, request, _ -> isSent.set(true));
-            } catch (SynapException e) {
-                throw mayHaveWritten ? unknownOutcome(e) : e;
-            } catch (RpcRefusedException e) {
-                if (mayHaveWritten) {
-                    throw unknownOutcome(e);
-                }
-                ShardGroupTopology topology = clientFactory.node().groups();
-                if (topology.recognition().isCopy()
-                        || topology.supportsLevel(ShardGroupTopology.FIRST, rpc.featureLevel())) {
-                    throw e;
-                }
-                throw new SynapException(
-                        ErrorCode.FEATURE_NOT_READY,
-                        "a rebalance needs feature level " + rpc.featureLevel() + " in group 1; upgrade it");
-            } catch (IOException e) {
-                mayHaveWritten |= isWrite && isSent.get();
-                if (deadline.isExpired() || !scheduler.trySleep(RETRY_DELAY)) {
-                    throw mayHaveWritten
-                            ? unknownOutcome(e)
-                            : new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
-                }
+            Rebalance response = retries.attempt(ShardGroupTopology.FIRST, () -> callOnce(rpc, request));
+            if (response != null) {
+                return response;
+            }
+            try {
+                retries.awaitRetry();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw retries.giveUp(new SynapException(ErrorCode.SHUTTING_DOWN));
             }
         }
     }
 
-    /** The coordinator validates each attempt anew, so no error of a retry proves that the original had no effect. */
-    private static SynapException unknownOutcome(Exception last) {
-        return new SynapException(
-                ErrorCode.LEADER_LOST,
-                "group 1 did not answer, and the request may still take effect; the last attempt ended with: "
-                        + last.getMessage());
+    private <Q> Rebalance callOnce(ShardGroupRpc<Q, Rebalance> rpc, Q request) throws IOException {
+        try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
+            return coordinator.call(rpc, request);
+        } catch (RpcRefusedException e) {
+            ShardGroupTopology topology = clientFactory.node().groups();
+            throw topology.recognition().isCopy()
+                            || topology.supportsLevel(ShardGroupTopology.FIRST, rpc.featureLevel())
+                    ? new SynapException(ErrorCode.CLUSTER_REFUSED, String.valueOf(e.getMessage()))
+                    : new SynapException(
+                            ErrorCode.FEATURE_NOT_READY,
+                            "a rebalance needs feature level " + rpc.featureLevel() + " in group 1; upgrade it");
+        }
     }
 }

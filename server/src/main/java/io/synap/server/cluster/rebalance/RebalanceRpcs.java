@@ -9,6 +9,7 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.List;
 
@@ -16,15 +17,15 @@ import java.util.List;
 final class RebalanceRpcs {
     record StartRebalanceRequest(List<Integer> drainedGroups, boolean isDryRun) {}
 
-    static final ShardGroupRpc<StartRebalanceRequest, Rebalance> START =
-            declare("start rebalance", fields(StartRebalanceRequest.class, INT32.list(), BOOLEAN));
-    static final ShardGroupRpc<NoBody, Rebalance> STATUS = declare("rebalance status", NO_BODY);
-    static final ShardGroupRpc<NoBody, Rebalance> CANCEL = declare("cancel rebalance", NO_BODY);
+    static final ShardGroupRpc<StartRebalanceRequest, Rebalance> START = declare(
+            "start rebalance", Effect.VALIDATED_WRITE, fields(StartRebalanceRequest.class, INT32.list(), BOOLEAN));
+    static final ShardGroupRpc<NoBody, Rebalance> STATUS = declare("rebalance status", Effect.NONE, NO_BODY);
+    static final ShardGroupRpc<NoBody, Rebalance> CANCEL = declare("cancel rebalance", Effect.VALIDATED_WRITE, NO_BODY);
 
     private RebalanceRpcs() {}
 
-    private static <Q> ShardGroupRpc<Q, Rebalance> declare(String name, RpcCodec<Q> request) {
-        return ShardGroupRpc.of(name, Idempotence.IDEMPOTENT, request, RebalanceCodec.REBALANCE)
+    private static <Q> ShardGroupRpc<Q, Rebalance> declare(String name, Effect effect, RpcCodec<Q> request) {
+        return ShardGroupRpc.of(name, effect, Idempotence.IDEMPOTENT, request, RebalanceCodec.REBALANCE)
                 .sinceLevel(FeatureLevel.REBALANCE);
     }
 }

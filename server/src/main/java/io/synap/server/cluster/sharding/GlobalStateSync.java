@@ -7,6 +7,7 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
@@ -121,7 +122,10 @@ public final class GlobalStateSync {
                 () -> ShardGroupTopology.FIRST, LeaderTracker.LEADER_WAIT_MILLIS_MAX, declaration, () -> request);
     }
 
-    /** Waits for a commit, and rethrows its {@link SynapException} if it fails. */
+    /**
+     * Waits for a commit, and rethrows its {@link SynapException} if it fails. A commit without a known result counts in the
+     * thread's {@link RequestEffects}.
+     */
     public static <T> T await(CompletionStage<T> commit) throws IOException, InterruptedException {
         try {
             return commit.toCompletableFuture().get(LeaderTracker.LEADER_WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
@@ -129,7 +133,11 @@ public final class GlobalStateSync {
             if (e.getCause() instanceof SynapException cause) {
                 throw cause;
             }
+            RequestEffects.ofThread().markChanged();
             throw new IOException("the change was not committed", e);
+        } catch (InterruptedException e) {
+            RequestEffects.ofThread().markChanged();
+            throw e;
         }
     }
 

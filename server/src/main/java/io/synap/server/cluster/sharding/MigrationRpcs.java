@@ -17,6 +17,7 @@ import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Admission;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.List;
 import java.util.Optional;
@@ -90,11 +91,16 @@ public final class MigrationRpcs {
 
     /** Sent to the owner. Returns the shard's migration count, or {@link ShardMigrationScheduler#IN_PROGRESS}. */
     static final ShardGroupRpc<MoveShardRequest, Long> MOVE_SHARD = ShardGroupRpc.of(
-                    "move shard", Idempotence.IDEMPOTENT, fields(MoveShardRequest.class, INT32, INT32), INT64)
+                    "move shard",
+                    Effect.WRITE,
+                    Idempotence.IDEMPOTENT,
+                    fields(MoveShardRequest.class, INT32, INT32),
+                    INT64)
             .withoutErrorCode();
 
     static final ShardGroupRpc<BeginShardRequest, BeginShardResponse> BEGIN_SHARD = ShardGroupRpc.of(
                     "begin shard",
+                    Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     fields(
                             BeginShardRequest.class,
@@ -112,6 +118,7 @@ public final class MigrationRpcs {
     /** Returns the next fencing token. */
     static final ShardGroupRpc<ShardChunkRequest, Long> SHARD_CHUNK = ShardGroupRpc.of(
                     "piece of shard",
+                    Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     fields(ShardChunkRequest.class, INT32, INT64, INT8, INT64, FRAMES),
                     INT64)
@@ -119,12 +126,13 @@ public final class MigrationRpcs {
 
     /** Keeps the target from deleting history files. Returns the next fencing token. */
     static final ShardGroupRpc<HistoryFilesRequest, Long> HOLD_FILES = ShardGroupRpc.of(
-                    "hold history files", Idempotence.AT_MOST_ONCE, FILES_REQUEST, INT64)
+                    "hold history files", Effect.WRITE, Idempotence.AT_MOST_ONCE, FILES_REQUEST, INT64)
             .sinceLevel(FeatureLevel.HISTORY)
             .withoutErrorCode();
 
     static final ShardGroupRpc<HistoryFilesRequest, FileInventory> MISSING_FILES = ShardGroupRpc.of(
                     "missing history files",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     FILES_REQUEST,
                     fields(FileInventory.class, INT64, FILE_IDS))
@@ -134,6 +142,7 @@ public final class MigrationRpcs {
 
     static final ShardGroupRpc<FileChunkRequest, NoBody> FILE_CHUNK = ShardGroupRpc.of(
                     "piece of history file",
+                    Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     fields(FileChunkRequest.class, INT32, SINGLE_FILE_ID, BOOLEAN, INT64, INT64, REMAINING_BYTES),
                     NO_BODY)
@@ -142,20 +151,21 @@ public final class MigrationRpcs {
             .withoutErrorCode();
 
     static final ShardGroupRpc<ShardRecoveryRequest, NoBody> ABORT_MOVES = ShardGroupRpc.of(
-                    "abort moves to lost groups", Idempotence.IDEMPOTENT, RECOVERY_REQUEST, NO_BODY)
+                    "abort moves to lost groups", Effect.WRITE, Idempotence.IDEMPOTENT, RECOVERY_REQUEST, NO_BODY)
             .withoutErrorCode();
 
     static final ShardGroupRpc<ShardRecoveryRequest, NoBody> TAKE_OVER = ShardGroupRpc.of(
-                    "take over shards", Idempotence.AT_MOST_ONCE, RECOVERY_REQUEST, NO_BODY)
+                    "take over shards", Effect.WRITE, Idempotence.AT_MOST_ONCE, RECOVERY_REQUEST, NO_BODY)
             .withoutErrorCode();
 
     /** The request is the mask of the shards that have an owner. Returns the number of discarded copies. */
     static final ShardGroupRpc<Long, Integer> DISCARD_SUPERSEDED = ShardGroupRpc.of(
-                    "discard superseded shards", Idempotence.AT_MOST_ONCE, INT64, INT32)
+                    "discard superseded shards", Effect.WRITE, Idempotence.AT_MOST_ONCE, INT64, INT32)
             .withoutErrorCode();
 
     public static final ShardGroupRpc<ShareTopicsRequest, NoBody> SHARE_TOPICS = ShardGroupRpc.of(
                     "share topics",
+                    Effect.RESUMABLE_WRITE,
                     Idempotence.DEDUPLICATED,
                     fields(ShareTopicsRequest.class, BYTES.list(), INT32, RpcAttempt.TRAILER),
                     NO_BODY)

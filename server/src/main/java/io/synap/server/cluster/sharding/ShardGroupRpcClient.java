@@ -13,6 +13,7 @@ import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
@@ -73,7 +74,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupRpcClient.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
     private static final int IDLE_CLIENTS_MAX = 4;
 
     /** The maximum number of concurrent jobs per pool. Each job holds the responses of all groups on the heap. */
@@ -212,15 +213,23 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 .mapToLong(shard -> 1L << shard)
                 .sum();
         if (shards == 0) {
-            return new ScatterRpc.Response<>(0, Optional.empty());
+            return ScatterRpc.Response.none();
         }
-        R response = handler.handle(new ScatterRpc.Request<>(shards, request.body()));
+        R response;
+        try {
+            response = handler.handle(new ScatterRpc.Request<>(shards, request.body()));
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.MOVED && e.code() != ErrorCode.SHARD_MOVING) {
+                throw e;
+            }
+            // After a write, this error would become an unknown outcome, which the caller does not retry.
+            return ScatterRpc.Response.none();
+        }
         awaitCommitted();
         // If a shard began to migrate meanwhile, the response may be incomplete, so the caller must retry.
-        if (!servedPlacements(shards).equals(placementsBefore)) {
-            throw new SynapException(ErrorCode.SHARD_MOVING);
-        }
-        return new ScatterRpc.Response<>(shards, Optional.of(response));
+        return servedPlacements(shards).equals(placementsBefore)
+                ? new ScatterRpc.Response<>(shards, Optional.of(response))
+                : ScatterRpc.Response.none();
     }
 
     /**
@@ -282,17 +291,25 @@ public final class ShardGroupRpcClient implements ScatterGather {
     @Override
     public <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException {
-        return callWithRetry(group, new Retries(timeoutMillis), rpc, request);
+        return callWithRetry(group, newRetries(rpc, deadlineIn(timeoutMillis)), rpc, request);
     }
 
-    private <Q, R> R callWithRetry(IntSupplier group, Retries retries, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
+    private Deadline deadlineIn(long millis) {
+        return node.scheduler().deadline(Duration.ofMillis(millis));
+    }
+
+    private RpcRetries newRetries(ShardGroupRpc<?, ?> rpc, Deadline deadline) {
+        return new RpcRetries(rpc, node.scheduler(), deadline, RequestEffects.ofThread());
+    }
+
+    private <Q, R> R callWithRetry(IntSupplier group, RpcRetries retries, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException {
         while (true) {
-            R response = retries.call(group.getAsInt(), rpc, request);
+            R response = attempt(retries, group.getAsInt(), rpc, request);
             if (response != null) {
                 return response;
             }
-            retries.sleepOrThrowIfExpired();
+            retries.awaitRetry();
         }
     }
 
@@ -309,15 +326,13 @@ public final class ShardGroupRpcClient implements ScatterGather {
         if (isUnreachable) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        Retries retries = new Retries(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+        RpcRetries retries = newRetries(rpc, deadlineIn(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
         try {
             R response = callWithRetry(() -> topology.servingGroup(shard), retries, rpc, request);
             unreachableGroups.remove(owner);
             return response;
         } catch (SynapException e) {
-            if (retries.isExpired()
-                    && retries.lastFailure.code() == ErrorCode.NO_LEADER
-                    && owner != topology.ownGroup()) {
+            if (retries.hasTimedOutWithoutLeader() && owner != topology.ownGroup()) {
                 unreachableGroups.add(owner);
             }
             throw e;
@@ -325,39 +340,39 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     @Override
-    public <T> CompletionStage<T> start(Job<T> job) {
-        return startWithTimeout(LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
+    public <T> CompletionStage<T> start(RequestEffects effects, Job<T> job) {
+        return startWithTimeout(LeaderTracker.LEADER_WAIT_MILLIS_MAX, effects, job);
     }
 
     /**
      * Starts a job whose queueing time and retries share one deadline. After the deadline, each remaining query is
      * attempted once.
      */
-    <T> CompletionStage<T> startWithTimeout(long millis, Job<T> job) {
-        return submit(sharedJobPool, millis, job);
+    <T> CompletionStage<T> startWithTimeout(long millis, RequestEffects effects, Job<T> job) {
+        return submit(sharedJobPool, millis, effects, job);
     }
 
     @Override
-    public <T> CompletionStage<T> start(int group, Job<T> job) {
+    public <T> CompletionStage<T> start(int group, RequestEffects effects, Job<T> job) {
         return submit(
                 jobPoolsByGroup.computeIfAbsent(group, _ -> newJobPool(node.scheduler())),
                 LeaderTracker.LEADER_WAIT_MILLIS_MAX,
+                effects,
                 job);
     }
 
-    private <T> CompletionStage<T> submit(ExecutorService pool, long millis, Job<T> job) {
-        Retries retries = new Retries(millis);
+    private <T> CompletionStage<T> submit(ExecutorService pool, long millis, RequestEffects effects, Job<T> job) {
+        Deadline deadline = deadlineIn(millis);
         CompletableFuture<T> result = new CompletableFuture<>();
         try {
             pool.execute(() -> {
-                try {
-                    if (retries.isExpired()) {
+                try (var _ = effects.bindToThread()) {
+                    if (deadline.isExpired()) {
                         throw new SynapException(ErrorCode.OVERLOADED);
                     }
-                    result.complete(job.run(retries));
+                    result.complete(job.run(new JobQueries(deadline)));
                 } catch (InterruptedException e) {
-                    // The job may have written already, so its outcome is unknown.
-                    result.completeExceptionally(new SynapException(ErrorCode.LEADER_LOST));
+                    result.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
                 } catch (IOException | RuntimeException e) {
                     result.completeExceptionally(e);
                 }
@@ -371,22 +386,23 @@ public final class ShardGroupRpcClient implements ScatterGather {
     @Override
     public <Q, R> List<R> gather(ScatterRpc<Q, R> rpc, long shards, Supplier<Q> request)
             throws IOException, InterruptedException {
-        return gather(rpc, shards, request, new Retries(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
+        return gather(rpc, shards, request, deadlineIn(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
     }
 
     /**
      * Calls the owners of the shards until all shards are covered. Each response starts with the mask of the shards
      * that it covers; the others, which may have migrated, are retried.
      */
-    private <Q, R> List<R> gather(ScatterRpc<Q, R> rpc, long shards, Supplier<Q> request, Retries retries)
-            throws IOException, InterruptedException {
+    private <Q, R> List<R> gather(ScatterRpc<Q, R> rpc, long shards, Supplier<Q> request, Deadline deadline)
+            throws InterruptedException {
+        RpcRetries retries = newRetries(rpc.perGroup(), deadline);
         List<R> responses = new ArrayList<>();
         long pendingShards = shards;
         while (true) {
             for (int group : owners(pendingShards)) {
                 long requestedShards = pendingShards;
-                ScatterRpc.Response<R> response = retries.call(
-                        group, rpc.perGroup(), () -> new ScatterRpc.Request<>(requestedShards, request.get()));
+                ScatterRpc.Response<R> response = attempt(
+                        retries, group, rpc.perGroup(), () -> new ScatterRpc.Request<>(requestedShards, request.get()));
                 if (response != null) {
                     response.body().ifPresent(responses::add);
                     pendingShards &= ~response.shards();
@@ -395,7 +411,11 @@ public final class ShardGroupRpcClient implements ScatterGather {
             if (pendingShards == 0) {
                 return responses;
             }
-            retries.sleepOrThrowIfExpired();
+            if (rpc.perGroup().writes() && retries.hasMetMigration()) {
+                // Earlier versions also respond with SHARD_MOVING after their handler has written.
+                RequestEffects.ofThread().markChanged();
+            }
+            retries.awaitRetry();
         }
     }
 
@@ -407,103 +427,39 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 .toArray();
     }
 
-    /** The retry state of one request or job: its deadline and its last failure. */
-    private final class Retries implements Shards {
+    /** The queries of one job, which share its deadline. */
+    private final class JobQueries implements Shards {
         private final Deadline deadline;
-        private SynapException lastFailure = new SynapException(ErrorCode.SHARD_MOVING);
 
-        /** The term of the leader to which the last attempt was sent; 0 before the first. */
-        private long sentInTerm;
-
-        /** Whether the current attempt has got a connection to a leader. */
-        private boolean isSent;
-
-        /** Whether an attempt that is not idempotent was sent and got no response. */
-        private boolean mayHaveWritten;
-
-        Retries(long timeoutMillis) {
-            deadline = node.scheduler().deadline(Duration.ofMillis(timeoutMillis));
+        JobQueries(Deadline deadline) {
+            this.deadline = deadline;
         }
 
         @Override
-        public <Q, R> List<R> query(ScatterRpc<Q, R> rpc, long shards, Q request)
-                throws IOException, InterruptedException {
-            return gather(rpc, shards, () -> request, this);
+        public <Q, R> List<R> query(ScatterRpc<Q, R> rpc, long shards, Q request) throws InterruptedException {
+            return gather(rpc, shards, () -> request, deadline);
         }
+    }
 
-        /** Makes one attempt. Returns the response, or null if the caller should retry. */
-        <Q, R> @Nullable R call(int group, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) {
-            if (backgroundExecutor.isShutdown()) {
-                // An earlier attempt, or an earlier step of the caller, may have written already.
-                throw new SynapException(ErrorCode.LEADER_LOST);
-            }
-            isSent = false;
-            try {
-                return group == 0
-                        ? null
-                        : ShardGroupRpcClient.this.call(group, rpc, request.get(), term -> beforeSend(rpc, term));
-            } catch (RpcRefusedException e) {
-                throw new SynapException(ErrorCode.NOT_SUPPORTED, describeRefusal(group, rpc, e));
-            } catch (IOException e) {
-                lastFailure = new SynapException(
-                        rpc.isRetryable() ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST,
-                        "group " + group + " of the cluster does not answer: " + e.getMessage());
-                if (!rpc.isRetryable()) {
-                    throw lastFailure;
-                }
-                mayHaveWritten |= isSent && rpc.idempotence() != ShardGroupRpc.Idempotence.IDEMPOTENT;
-            } catch (SynapException e) {
-                if (e.code() != ErrorCode.MOVED
-                        && e.code() != ErrorCode.SHARD_MOVING
-                        && e.code() != ErrorCode.NO_LEADER) {
-                    throw errorOfAllAttempts(e);
-                }
-            }
+    /** Makes one attempt. Returns the response, or null if the caller should retry. */
+    private <Q, R> @Nullable R attempt(RpcRetries retries, int group, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) {
+        if (backgroundExecutor.isShutdown()) {
+            throw retries.giveUp(new SynapException(ErrorCode.SHUTTING_DOWN));
+        }
+        if (group == 0) {
             return null;
         }
-
-        /**
-         * Replaces an error that clients retry as not executed, if an attempt may have written. FEATURE_NOT_READY holds
-         * for earlier attempts too, because a feature level never decreases.
-         */
-        private SynapException errorOfAllAttempts(SynapException last) {
-            return mayHaveWritten
-                            && last.code().kind() == ErrorCode.Kind.UNAVAILABLE
-                            && last.code() != ErrorCode.FEATURE_NOT_READY
-                    ? new SynapException(
-                            ErrorCode.LEADER_LOST, last.getMessage() + "; the change may still take effect")
-                    : last;
-        }
-
-        private void beforeSend(ShardGroupRpc<?, ?> rpc, long term) {
-            if (rpc.idempotence() == ShardGroupRpc.Idempotence.DEDUPLICATED_IN_TERM
-                    && sentInTerm != 0
-                    && sentInTerm != term) {
-                throw new SynapException(ErrorCode.LEADER_LOST);
+        return retries.attempt(group, () -> {
+            try {
+                return call(group, rpc, request.get(), retries::beforeSend);
+            } catch (RpcRefusedException e) {
+                // A restored copy of a group is refused for another reason, and never learns the levels of the others.
+                throw topology.supportsLevel(group, rpc.featureLevel())
+                                || topology.recognition().isCopy()
+                        ? e
+                        : new RpcRefusedException(e.getMessage() + "; it needs feature level " + rpc.featureLevel());
             }
-            sentInTerm = term;
-            isSent = true;
-        }
-
-        private String describeRefusal(int group, ShardGroupRpc<?, ?> rpc, RpcRefusedException refusal) {
-            String message = "group " + group + ": " + refusal.getMessage();
-            // A restored copy of a group is refused for another reason, and never learns the levels of the others.
-            return topology.supportsLevel(group, rpc.featureLevel())
-                            || topology.recognition().isCopy()
-                    ? message
-                    : message + "; it needs feature level " + rpc.featureLevel();
-        }
-
-        boolean isExpired() {
-            return deadline.isExpired();
-        }
-
-        void sleepOrThrowIfExpired() throws InterruptedException {
-            if (isExpired()) {
-                throw errorOfAllAttempts(lastFailure);
-            }
-            node.scheduler().sleep(RETRY_DELAY);
-        }
+        });
     }
 
     /**

@@ -16,6 +16,7 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Admission;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -75,14 +76,15 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     /** An RPC with its handler. */
     record Endpoint<Q, R>(ShardGroupRpc<Q, R> rpc, RpcHandler<Q, R> handler) {
         byte[] respond(byte[] encodedRequest) throws IOException, InterruptedException {
-            try {
+            RequestEffects effects = new RequestEffects();
+            try (var _ = effects.bindToThread()) {
                 Q request = ShardGroupRpcCodec.decodeRequest(rpc, encodedRequest);
                 return ShardGroupRpcCodec.encodeResponse(rpc, request, handler.handle(request));
             } catch (SynapException e) {
                 if (!rpc.hasErrorCode()) {
                     throw e;
                 }
-                return ShardGroupRpcCodec.encodeError(e);
+                return ShardGroupRpcCodec.encodeError(effects.errorToReport(e, /* isMember= */ true));
             }
         }
     }

@@ -1,11 +1,14 @@
 package io.synap.server.cluster.sharding;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.ShardGroupRpcConnection;
 import io.synap.replication.raft.TlsFailureLogger;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.RequestEffects;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -76,7 +79,7 @@ public final class ShardLeaderClient implements Closeable {
     }
 
     /**
-     * Sends an RPC and returns the response body.
+     * Sends an RPC and returns the response body. A write that is not refused counts in the thread's {@link RequestEffects}.
      *
      * @throws IOException an {@link RpcRefusedException} if the RPC was refused; any other type means that the outcome
      *     is unknown
@@ -90,7 +93,21 @@ public final class ShardLeaderClient implements Closeable {
     public <Q, R> R call(ShardGroupRpc<Q, R> rpc, Q request, LongConsumer beforeSend) throws IOException {
         connectFor(rpc);
         beforeSend.accept(leaderTerm);
-        return send(rpc, request);
+        boolean isRefused = false;
+        try {
+            return send(rpc, request);
+        } catch (RpcRefusedException e) {
+            isRefused = true;
+            throw e;
+        } catch (SynapException e) {
+            isRefused =
+                    e.code().kind() != ErrorCode.Kind.INDETERMINATE && e.code().kind() != ErrorCode.Kind.FAULT;
+            throw e;
+        } finally {
+            if (rpc.writes() && !isRefused) {
+                RequestEffects.ofThread().markChanged();
+            }
+        }
     }
 
     /** Does the slow steps before an RPC: the guard's check and the discovery of the leader. */

@@ -18,6 +18,7 @@ import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Admission;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -96,6 +97,7 @@ final class TopologyRpcs {
     /** Polls a group. The request may report the sender's topology to a restored group 1. */
     static final ShardGroupRpc<Optional<ClusterTopology>, ShardGroupStatus> STATUS = ShardGroupRpc.of(
                     "state",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     TOPOLOGY.optional(),
                     fields(
@@ -116,6 +118,7 @@ final class TopologyRpcs {
 
     static final ShardGroupRpc<NoBody, ShardSizeReport> SHARD_SIZES = ShardGroupRpc.of(
                     "shard sizes",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     NO_BODY,
                     fields(
@@ -131,6 +134,7 @@ final class TopologyRpcs {
     /** See {@link IncarnationCoordinator}. */
     static final ShardGroupRpc<RecoveryRequest, RecoveryResponse> RECOVERY = ShardGroupRpc.of(
                     "recovery",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(RecoveryRequest.class, INT32, INT64),
                     fields(RecoveryResponse.class, INT64, OWNERSHIP_EPOCHS))
@@ -138,21 +142,22 @@ final class TopologyRpcs {
 
     /** Tells a leader to poll the group with this number. */
     static final ShardGroupRpc<Integer, NoBody> GROUP_CHANGED =
-            ShardGroupRpc.of("group changed", Idempotence.IDEMPOTENT, INT32, NO_BODY);
+            ShardGroupRpc.of("group changed", Effect.NONE, Idempotence.IDEMPOTENT, INT32, NO_BODY);
 
     /** Asks group 1 to add the group with these members, written as in {@code cluster.nodes}. Returns its number. */
     static final ShardGroupRpc<String, Integer> ADD_GROUP = ShardGroupRpc.of(
-                    "add group", Idempotence.IDEMPOTENT, SHORT_STRING, INT32)
+                    "add group", Effect.WRITE, Idempotence.IDEMPOTENT, SHORT_STRING, INT32)
             .withoutErrorCode();
 
     /** Asks group 1 to remove the group with this number. */
     static final ShardGroupRpc<Integer, NoBody> REMOVE_GROUP = ShardGroupRpc.of(
-                    "remove group", Idempotence.AT_MOST_ONCE, INT32, NO_BODY)
+                    "remove group", Effect.WRITE, Idempotence.AT_MOST_ONCE, INT32, NO_BODY)
             .withoutErrorCode();
 
     /** Sent by group 1 to the group being added. Returns that group's number, or 0 if it has none after a dry run. */
     static final ShardGroupRpc<JoinGroupRequest, Integer> JOIN = ShardGroupRpc.of(
                     "join",
+                    Effect.WRITE,
                     Idempotence.IDEMPOTENT,
                     fields(
                             JoinGroupRequest.class,
@@ -164,10 +169,11 @@ final class TopologyRpcs {
 
     /** Returns the voters of group 1. */
     static final ShardGroupRpc<NoBody, Placement> FIRST_GROUP =
-            ShardGroupRpc.of("first group", Idempotence.IDEMPOTENT, NO_BODY, PLACEMENT);
+            ShardGroupRpc.of("first group", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, PLACEMENT);
 
     static final ShardGroupRpc<PlaceNodeRequest, Placement> PLACE_NODE = ShardGroupRpc.of(
             "place node",
+            Effect.WRITE,
             Idempotence.IDEMPOTENT,
             fields(
                     PlaceNodeRequest.class,
@@ -177,6 +183,7 @@ final class TopologyRpcs {
 
     static final ShardGroupRpc<RegisterGroupRequest, NoBody> REGISTER_GROUP = ShardGroupRpc.of(
             "register group",
+            Effect.WRITE,
             Idempotence.IDEMPOTENT,
             fields(RegisterGroupRequest.class, SHORT_STRING, MEMBERS, INT32),
             NO_BODY);

@@ -18,7 +18,7 @@ record AccountCallContext(CommandCall call) {
     }
 
     Author author() {
-        return Author.of(identity(), call.clientAddress());
+        return Author.of(identity(), call.clientAddress(), call.effects());
     }
 
     /** The user whose own password and keys the client may manage; empty if there is none. */

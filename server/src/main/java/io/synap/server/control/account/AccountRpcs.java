@@ -10,6 +10,7 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,7 @@ final class AccountRpcs {
 
     static final ShardGroupRpc<CompareAccountsRequest, AccountSummary> COMPARE = ShardGroupRpc.of(
             "compare accounts",
+            Effect.NONE,
             Idempotence.IDEMPOTENT,
             fields(CompareAccountsRequest.class, SHORT_STRING, BOOLEAN),
             fields(AccountSummary.class, INT64, BOOLEAN, STRING));
@@ -56,12 +58,14 @@ final class AccountRpcs {
     /** The request has the hashes of all the caller's records. */
     static final ShardGroupRpc<List<Long>, AccountBatch> READ = ShardGroupRpc.of(
             "read accounts",
+            Effect.NONE,
             Idempotence.IDEMPOTENT,
             INT64.list(),
             fields(AccountBatch.class, STRING_MAP, BOOLEAN, INT64.list()));
 
     static final ShardGroupRpc<WriteAccountRequest, NoBody> WRITE = ShardGroupRpc.of(
             "write account",
+            Effect.WRITE,
             Idempotence.AT_MOST_ONCE,
             fields(WriteAccountRequest.class, INT64, SHORT_STRING, STRING),
             NO_BODY);

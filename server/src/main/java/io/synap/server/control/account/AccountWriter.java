@@ -11,6 +11,7 @@ import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -51,10 +52,10 @@ public final class AccountWriter {
     /** Passed as the account owner to {@link Author#requireOwnerOrAdmin} so that only administrators pass the check. */
     private static final String ADMIN_ONLY = "";
 
-    /** The client that changes an account. The user and the address go to the audit log. */
-    public record Author(String user, String address, ClientIdentity client) {
-        public static Author of(ClientIdentity client, String address) {
-            return new Author(client.user(), address, client);
+    /** The client that changes an account. The user and the address go to the audit log, and the effects are those of its request. */
+    public record Author(String user, String address, ClientIdentity client, RequestEffects effects) {
+        public static Author of(ClientIdentity client, String address, RequestEffects effects) {
+            return new Author(client.user(), address, client, effects);
         }
 
         /** Refuses unless the client is an administrator, or has logged in as this user. */
@@ -232,10 +233,11 @@ public final class AccountWriter {
             CompletionStage<Void> removed = CompletableFuture.completedStage(null);
             for (ApiKey key : authenticator.directory().keys()) {
                 if (key.user().equals(name)) {
-                    removed = removed.thenCompose(_ -> deleteRecord(AccountDirectory.recordName(key)));
+                    removed =
+                            removed.thenCompose(_ -> deleteRecord(author.effects(), AccountDirectory.recordName(key)));
                 }
             }
-            return removed.thenCompose(_ -> deleteRecord(AccountDirectory.recordName(user)))
+            return removed.thenCompose(_ -> deleteRecord(author.effects(), AccountDirectory.recordName(user)))
                     .thenRun(() -> writeAuditEvent(author, "user.removed", Map.of("name", name)));
         });
     }
@@ -261,7 +263,7 @@ public final class AccountWriter {
             } else if (key.grants().isEmpty()) {
                 throw JsonObjectReader.invalid("a key that belongs to no user needs permissions");
             }
-            return checkAndWriteRecord(AccountDirectory.recordName(key), AccountJson.encode(key))
+            return checkAndWriteRecord(author.effects(), AccountDirectory.recordName(key), AccountJson.encode(key))
                     .thenApply(_ -> {
                         writeAuditEvent(
                                 author, "key.created", Map.of("id", key.id(), "name", key.name(), "owner", key.user()));
@@ -278,7 +280,7 @@ public final class AccountWriter {
                         ErrorCode.ACCOUNT_NOT_FOUND, "there is no key '" + JsonObjectReader.shorten(id) + "'");
             }
             author.requireOwnerOrAdmin(key.user());
-            return deleteRecord(AccountDirectory.recordName(key))
+            return deleteRecord(author.effects(), AccountDirectory.recordName(key))
                     .thenRun(() -> writeAuditEvent(author, "key.removed", Map.of("id", id, "name", key.name())));
         });
     }
@@ -291,11 +293,12 @@ public final class AccountWriter {
     CompletionStage<Void> revokeTokens(Author author, String issuer, String subject, long ttlSeconds) {
         String recordName = TokenRevocation.recordName(issuer, subject);
         return enqueue(() -> deleteExpiredRevocations()
-                .thenCompose(_ -> writeRevocation(recordName, issuer, ttlSeconds))
+                .thenCompose(_ -> writeRevocation(author.effects(), recordName, issuer, ttlSeconds))
                 .thenRun(() -> writeAuditEvent(author, "token.revoked", Map.of("subject", subject))));
     }
 
-    private CompletionStage<Void> writeRevocation(String recordName, String issuer, long ttlSeconds) {
+    private CompletionStage<Void> writeRevocation(
+            RequestEffects effects, String recordName, String issuer, long ttlSeconds) {
         AccountDirectory directory = authenticator.directory();
         TokenRevocation last = directory.revocation(recordName);
         if (last == null && directory.revocations().size() >= REVOCATIONS_MAX) {
@@ -313,7 +316,7 @@ public final class AccountWriter {
             skew = Math.max(skew, last.issuedUntilMillis() + last.skewMillis() - now);
             expires = Math.max(expires, last.expiresMillis());
         }
-        return storeOrForward(recordName, AccountJson.encode(new TokenRevocation(now, skew, expires)));
+        return storeOrForward(effects, recordName, AccountJson.encode(new TokenRevocation(now, skew, expires)));
     }
 
     /** Deletes up to two records, so that expired revocations go faster than others are added. */
@@ -326,7 +329,7 @@ public final class AccountWriter {
                 .toList();
         CompletionStage<Void> deleted = CompletableFuture.completedStage(null);
         for (String recordName : expired) {
-            deleted = deleted.thenCompose(_ -> deleteRecord(recordName));
+            deleted = deleted.thenCompose(_ -> deleteRecord(RequestEffects.NONE, recordName));
         }
         return deleted;
     }
@@ -339,7 +342,7 @@ public final class AccountWriter {
         return enqueueAuthorized(
                 author,
                 ADMIN_ONLY,
-                () -> checkAndWriteRecord(AccountDirectory.recordName(role), AccountJson.encode(role))
+                () -> checkAndWriteRecord(author.effects(), AccountDirectory.recordName(role), AccountJson.encode(role))
                         .thenApply(_ -> {
                             writeAuditEvent(author, "role.changed", Map.of("name", name));
                             return role;
@@ -361,7 +364,7 @@ public final class AccountWriter {
                             "the user '" + user.name() + "' has the role '" + name + "'; change that first");
                 }
             }
-            return deleteRecord(AccountDirectory.recordName(role))
+            return deleteRecord(author.effects(), AccountDirectory.recordName(role))
                     .thenRun(() -> writeAuditEvent(author, "role.removed", Map.of("name", name)));
         });
     }
@@ -411,33 +414,34 @@ public final class AccountWriter {
                         + SpellingSuggester.suggest(role, roleNames));
             }
         }
-        return checkAndWriteRecord(AccountDirectory.recordName(user), AccountJson.encode(user))
+        return checkAndWriteRecord(author.effects(), AccountDirectory.recordName(user), AccountJson.encode(user))
                 .thenApply(_ -> {
                     writeAuditEvent(author, event, Map.of("name", user.name()));
                     return user;
                 });
     }
 
-    private CompletionStage<Void> checkAndWriteRecord(String recordName, String json) {
+    private CompletionStage<Void> checkAndWriteRecord(RequestEffects effects, String recordName, String json) {
         checkAdministratorRemains(recordName, json);
-        return storeOrForward(recordName, json);
+        return storeOrForward(effects, recordName, json);
     }
 
-    private CompletionStage<Void> deleteRecord(String recordName) {
-        return storeOrForward(recordName, null);
+    private CompletionStage<Void> deleteRecord(RequestEffects effects, String recordName) {
+        return storeOrForward(effects, recordName, null);
     }
 
     /**
      * Writes a record, or deletes it if {@code json} is null. Outside shard group 1, the write is forwarded to that
      * group first.
      */
-    private CompletionStage<Void> storeOrForward(String recordName, @Nullable String json) {
+    private CompletionStage<Void> storeOrForward(RequestEffects effects, String recordName, @Nullable String json) {
         ShardGroupAccountSync sync = accountSync;
         return sync != null && sync.isOutsideFirstGroup()
-                ? sync.writeThroughFirstGroup(recordName, json)
+                ? sync.writeThroughFirstGroup(effects, recordName, json)
                 : authenticator
                         .store()
-                        .write(recordName, authenticator.directory().version(recordName), json);
+                        .write(recordName, authenticator.directory().version(recordName), json)
+                        .thenRun(effects::markChanged);
     }
 
     void setAccountSync(ShardGroupAccountSync sync) {
@@ -461,7 +465,8 @@ public final class AccountWriter {
             if (authenticator.directory().digest() != digest) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other requests change the accounts; retry later");
             }
-            return storeOrForward(recordName, json);
+            // The write is the last step of the RPC, so no error follows it.
+            return storeOrForward(RequestEffects.NONE, recordName, json);
         });
     }
 

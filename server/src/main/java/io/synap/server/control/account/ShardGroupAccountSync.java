@@ -16,6 +16,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
@@ -180,7 +181,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     /** Pulls the accounts from group 1. The caller ensures that no account change runs concurrently. */
     CompletionStage<Void> pullFromFirstGroup() {
-        return runAsync(() -> {
+        return runAsync(RequestEffects.NONE, () -> {
             AccountSummary summary = callFirstGroup(
                     AccountRpcs.COMPARE,
                     new CompareAccountsRequest(
@@ -225,8 +226,8 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
      * Writes or removes a record in group 1, and then locally. Fails with VERSION_MISMATCH if group 1's accounts differ
      * from the local copy.
      */
-    CompletionStage<Void> writeThroughFirstGroup(String recordName, @Nullable String json) {
-        return runAsync(() -> {
+    CompletionStage<Void> writeThroughFirstGroup(RequestEffects effects, String recordName, @Nullable String json) {
+        return runAsync(effects, () -> {
             try {
                 var _ = rpcClient.call(
                         ShardGroupTopology.FIRST,
@@ -234,17 +235,12 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
                         new WriteAccountRequest(
                                 authenticator.directory().digest(), recordName, json == null ? "" : json));
             } catch (IOException e) {
-                throw new SynapException(
-                        ErrorCode.LEADER_LOST,
-                        "group 1 has not answered, and may have made the change: " + e.getMessage());
+                throw new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
             }
             try {
                 storeLocally(recordName, json);
             } catch (SynapException e) {
-                // Clients would retry a refusal as not executed.
-                throw new SynapException(
-                        ErrorCode.LEADER_LOST,
-                        "group 1 has made the change, but this group has not copied it yet: " + e.getMessage());
+                throw effects.errorOfStep(e, "group 1 has made the change, but this group may not have copied it yet");
             }
         });
     }
@@ -271,16 +267,18 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         void run() throws IOException, InterruptedException;
     }
 
-    private CompletionStage<Void> runAsync(BlockingTask task) {
+    private CompletionStage<Void> runAsync(RequestEffects effects, BlockingTask task) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         boolean isSubmitted = rpcClient.tryRunInBackground(() -> {
-            try {
+            try (var _ = effects.bindToThread()) {
                 task.run();
                 result.complete(null);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException e) {
+                result.completeExceptionally(new SynapException(ErrorCode.NO_LEADER, String.valueOf(e.getMessage())));
+            } catch (RuntimeException e) {
                 result.completeExceptionally(e);
             } catch (InterruptedException e) {
-                result.completeExceptionally(new SynapException(ErrorCode.LEADER_LOST));
+                result.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
             }
         });
         return isSubmitted ? result : CompletableFuture.failedStage(new SynapException(ErrorCode.SHUTTING_DOWN));

@@ -7,6 +7,7 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.List;
 
@@ -34,6 +35,7 @@ public final class ListingRpcs {
     private static ScatterRpc<ListingRequest, List<ListedItem>> declare(String name) {
         return ScatterRpc.of(
                 name,
+                Effect.NONE,
                 Idempotence.IDEMPOTENT,
                 fields(ListingRequest.class, BYTES, INT32),
                 fields(ListedItem.class, BYTES, BOOLEAN, BYTES, BYTES).list());

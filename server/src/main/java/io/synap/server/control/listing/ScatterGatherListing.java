@@ -10,6 +10,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
@@ -184,7 +185,9 @@ public record ScatterGatherListing(
     private CompletionStage<Page> fetchPageAsync(
             CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {
         ResourceAccessFilter accessFilter = call.accessFilter();
-        return access.groups().scatterGather().start(shards -> fillPage(shards, accessFilter, after, limit));
+        return access.groups()
+                .scatterGather()
+                .start(RequestEffects.NONE, shards -> fillPage(shards, accessFilter, after, limit));
     }
 
     /** Responds with a page of descriptions, in the format of {@link ListPagination}. */
@@ -209,7 +212,9 @@ public record ScatterGatherListing(
     /** Responds with all names. */
     public void respondWithAllNames(CommandCall call, ShardAccessor access, Consumer<List<Bytes>> reply) {
         ResourceAccessFilter accessFilter = call.accessFilter();
-        call.await(access.groups().scatterGather().start(shards -> gatherAll(shards, accessFilter)), reply);
+        call.await(
+                access.groups().scatterGather().start(RequestEffects.NONE, shards -> gatherAll(shards, accessFilter)),
+                reply);
     }
 
     private List<Bytes> gatherAll(ScatterGather.Shards shards, ResourceAccessFilter accessFilter)

@@ -10,6 +10,7 @@ import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
@@ -54,6 +55,9 @@ public interface CommandCall {
     default List<String> requestHeaders(String name) {
         return List.of();
     }
+
+    /** Whether the request may have changed data. Work that writes for it on another thread must record that there. */
+    RequestEffects effects();
 
     /** The identity of the client. */
     ClientIdentity identity();

@@ -5,6 +5,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.durability.ReplicaAckBarrier;
@@ -257,6 +258,10 @@ public final class CommandExecutor {
 
     public EventExecutor timers() {
         return timers;
+    }
+
+    public ClusterScheduler scheduler() {
+        return node.scheduler();
     }
 
     public ShardAccessor access() {

@@ -16,6 +16,7 @@ import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 
 /** The RPCs that execute a {@link RemoteCommand}. Its result is encoded as in the protobuf API. Stateless. */
@@ -38,17 +39,17 @@ public final class CommandRpcs {
 
     /** Executes a read, or a write in an idempotency session. */
     public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE = ShardGroupRpc.of(
-                    "execute command", Idempotence.DEDUPLICATED, COMMAND, BYTE_ARRAY)
+                    "execute command", Effect.WRITE, Idempotence.DEDUPLICATED, COMMAND, BYTE_ARRAY)
             .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
 
     /** Executes any other write. */
     public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE_ONCE = ShardGroupRpc.of(
-                    "execute command once", Idempotence.AT_MOST_ONCE, COMMAND, BYTE_ARRAY)
+                    "execute command once", Effect.WRITE, Idempotence.AT_MOST_ONCE, COMMAND, BYTE_ARRAY)
             .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
 
     /** Precedes an RPC that is never retried, so that it is not sent on a pooled connection to a former leader. */
     public static final ShardGroupRpc<NoBody, NoBody> PROBE = ShardGroupRpc.of(
-                    "probe leader", Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
+                    "probe leader", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
             .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
 
     private CommandRpcs() {}

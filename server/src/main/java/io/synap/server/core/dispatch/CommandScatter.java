@@ -146,7 +146,7 @@ public final class CommandScatter {
         CompletableFuture<PartialGather<byte[]>> parts = PartialGather.start(
                 node.groups(),
                 shardsByGroup.keySet(),
-                CommandRpcs.EXECUTE.asIdempotent(),
+                CommandRpcs.EXECUTE.asRead(),
                 group -> isLastAttempt ? command : command.withServedShards(shardsByGroup.getOrDefault(group, 0L)),
                 code -> code == ErrorCode.CROSS_SLOT);
         return parts.thenApply(CommandScatter::mergeStatistics)

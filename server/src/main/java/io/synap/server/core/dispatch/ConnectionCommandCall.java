@@ -5,6 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.RenewalChecks;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
@@ -39,6 +40,10 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
 
     /** Why the client's renewed token does not allow this call; null if it does. */
     private @Nullable SynapException renewalRefusal;
+
+    protected ConnectionCommandCall(RequestEffects effects) {
+        super(effects);
+    }
 
     /** Returns the metric label for a subscription: the command name up to its first dot, such as {@code stream}. */
     public static String kindOf(String command) {

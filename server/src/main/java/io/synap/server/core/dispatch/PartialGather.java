@@ -4,6 +4,7 @@ import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.Collection;
@@ -47,7 +48,9 @@ public record PartialGather<R>(Map<Integer, R> responses, List<Integer> missingG
             if (group == ownGroup || isAvailable(topology, group, rpc.featureLevel())) {
                 Q body = request.apply(group);
                 CompletableFuture<R> call = client.start(
-                        group, _ -> topology.scatterGather().callWithRetry(() -> group, RETRY_MILLIS, rpc, () -> body));
+                        group,
+                        RequestEffects.NONE,
+                        _ -> topology.scatterGather().callWithRetry(() -> group, RETRY_MILLIS, rpc, () -> body));
                 calls.put(group, group == ownGroup ? call : call.orTimeout(WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS));
             }
         }

@@ -9,6 +9,7 @@ import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.RenewalChecks;
 import io.synap.server.core.command.RequestRoute;
@@ -22,6 +23,7 @@ import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.quota.QuotaCharge;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.JsonObjectReader;
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #reset} and {@link #handle} run the handler. Both are called again after each wait that aborts it.
  *   <li>The {@code setAwaiting…} callbacks report the start and end of waits, so that the transport can hold back later
  *       commands of the connection.
- *   <li>{@link #fail} replaces the output with an error.
+ *   <li>{@link #fail} replaces the output with an error, whose code respects the request's {@link #effects}.
  *   <li>The request leaves the scheduler through {@link #send}, through {@link #forward} to another node, or through
  *       {@link #abandon} if the client has disconnected.
  * </ol>
@@ -140,6 +142,20 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     private boolean cancelled;
 
     private final long startNanos = System.nanoTime();
+
+    private final RequestEffects effects;
+
+    /** Whether the handler has run on a server outside a cluster. */
+    boolean isOnSingleServer;
+
+    protected PendingReply(RequestEffects effects) {
+        this.effects = effects;
+    }
+
+    /** Whether the request may have changed data so far. */
+    public final RequestEffects effects() {
+        return effects;
+    }
 
     /** Sets the command of the request, and the counter that records its metrics. */
     public final void setCommand(CommandSpec spec, CommandMetricsRecorder.Counter commandCounter) {
@@ -254,7 +270,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      * Whether this error can be raised before the duplicate check of the idempotency session. Such an error does not
      * prove that an earlier attempt of the request was not executed.
      */
-    public static boolean precedesDeduplication(ErrorCode code) {
+    private static boolean precedesDeduplication(ErrorCode code) {
         return code.retryIsSafe()
                 || code.httpStatus() == HTTP_UNAUTHORIZED
                 || code == ErrorCode.NO_PERMISSION
@@ -512,8 +528,21 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return false;
     }
 
-    /** Turns the reply into an error. */
-    protected abstract void fail(ErrorCode code, String detail);
+    /** Turns the reply into an error. Only a request that was not executed gets a code that promises this. */
+    public final void fail(ErrorCode code, String detail) {
+        SynapException error = precedesDeduplication(code) && isResentWrite()
+                ? new SynapException(ErrorCode.LEADER_LOST)
+                : effects.errorToReport(new SynapException(code, detail), !isOnSingleServer);
+        writeError(error.code(), String.valueOf(error.getMessage()));
+    }
+
+    /** Whether a member has sent this write again after it lost the response, so that an earlier attempt may have been executed. */
+    protected boolean isResentWrite() {
+        return false;
+    }
+
+    /** Replaces the output with an error. Only {@link #fail} calls this. */
+    protected abstract void writeError(ErrorCode code, String detail);
 
     /** The client's retry delay after the error; 0 if unknown. */
     public final long retryAfterSeconds() {

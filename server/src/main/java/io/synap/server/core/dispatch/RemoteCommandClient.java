@@ -6,6 +6,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.ResultEncoder;
@@ -36,14 +37,14 @@ public final class RemoteCommandClient {
     /** Executes a command in the group that serves a shard, and responds to the call with its result. */
     public void forward(CommandCall call, int shard, RemoteCommand command) {
         call.await(
-                start(topology.owner(shard), _ -> execute(shard, command)),
+                start(topology.owner(shard), call.effects(), _ -> execute(shard, command)),
                 result -> write(call.out(), decode(result)));
     }
 
     /** Starts a job in the pool of a group. If that pool is full, the future fails. */
-    <T> CompletableFuture<T> start(int group, ScatterGather.Job<T> job) {
+    <T> CompletableFuture<T> start(int group, RequestEffects effects, ScatterGather.Job<T> job) {
         try {
-            return topology.scatterGather().start(group, job).toCompletableFuture();
+            return topology.scatterGather().start(group, effects, job).toCompletableFuture();
         } catch (SynapException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -59,7 +60,7 @@ public final class RemoteCommandClient {
         AtomicBoolean wasSent = new AtomicBoolean();
         return groups.callOwner(
                 shard,
-                command.mayWrite() ? CommandRpcs.EXECUTE : CommandRpcs.EXECUTE.asIdempotent(),
+                command.mayWrite() ? CommandRpcs.EXECUTE : CommandRpcs.EXECUTE.asRead(),
                 () -> wasSent.getAndSet(true) ? command.asRetry() : command);
     }
 

@@ -125,8 +125,8 @@ public final class ReplyScheduler {
             return;
         }
         reply.reset();
-        refreshClockUnlessInBatch();
-        access.beginCommand();
+        reply.isOnSingleServer = node.leaderTracker() == null;
+        beginCommand(reply);
         try (var _ = RequestLoggingContext.of(reply)) {
             currentReply = reply;
             reply.handle();
@@ -166,6 +166,7 @@ public final class ReplyScheduler {
                 access.refreshClockAndBudget();
             }
             access.bindSession(null);
+            access.bindEffects(null);
         }
         if (!reply.isDeferred()) {
             sendWhenDurable(reply);
@@ -304,8 +305,7 @@ public final class ReplyScheduler {
             reply.abandon();
             return;
         }
-        refreshClockUnlessInBatch();
-        access.beginCommand();
+        beginCommand(reply);
         access.bindSession(reply.session);
         try (var _ = RequestLoggingContext.of(reply)) {
             boolean done = slice.write(reply.out());
@@ -340,6 +340,7 @@ public final class ReplyScheduler {
             }
         } finally {
             access.bindSession(null);
+            access.bindEffects(null);
         }
         sendWhenDurable(reply);
     }
@@ -347,6 +348,8 @@ public final class ReplyScheduler {
     /** Responds when one of these queues or rooms has data, or when the wait times out. */
     public void startLongPoll(
             PendingReply reply, DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
+        // A poll that waits has consumed nothing, although an attempt may have created its consumer.
+        reply.effects().reset();
         try {
             LongPoll.begin(
                             timers,
@@ -375,8 +378,7 @@ public final class ReplyScheduler {
             resumeWhenReplyMemoryIsFree(reply, resumed -> makeFinalPollAttempt(resumed, poll));
             return true;
         }
-        refreshClockUnlessInBatch();
-        access.beginCommand();
+        beginCommand(reply);
         try (var _ = RequestLoggingContext.of(reply)) {
             if (router.hasLostLeadership(reply)) {
                 throw new LeaderRequiredException();
@@ -384,6 +386,7 @@ public final class ReplyScheduler {
             boolean written = poll.write(reply.out(), isLastAttempt);
             endSliceAndSaveAwaitedPosition(reply);
             if (!written) {
+                reply.effects().reset();
                 return false;
             }
         } catch (WalFullException e) {
@@ -404,6 +407,8 @@ public final class ReplyScheduler {
             if (router.reroute(reply, e)) {
                 return true;
             }
+        } finally {
+            access.bindEffects(null);
         }
         sendWhenDurable(reply);
         return true;
@@ -560,10 +565,13 @@ public final class ReplyScheduler {
         reply.awaitedPosition = Math.max(reply.awaitedPosition, access.takeAwaitedPosition());
     }
 
-    private void refreshClockUnlessInBatch() {
+    /** Prepares the accessor for a run, slice or poll of a request. The caller must unbind the effects afterwards. */
+    private void beginCommand(PendingReply reply) {
         if (!inBatch) {
             access.refreshClockAndBudget();
         }
+        access.beginCommand();
+        access.bindEffects(reply.effects());
     }
 
     /** Ends the accessor's batch after a single request or slice, unless an enclosing batch will end it. */

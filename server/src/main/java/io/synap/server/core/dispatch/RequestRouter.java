@@ -110,8 +110,8 @@ final class RequestRouter {
         }
         if (failure instanceof SynapException refusal && isCausedByRoleChange(reply, refusal.code())) {
             // Restart the handler once, so that it is routed for the current role; the completed future schedules that
-            // at once. Otherwise forward the request, or report an unknown outcome if it has already written.
-            if (!access.hasChanged() && !reply.rerouted && !reply.isDeferred()) {
+            // at once. Otherwise forward the request.
+            if (!reply.effects().mayHaveChanged() && !reply.rerouted && !reply.isDeferred()) {
                 reply.rerouted = true;
                 scheduler.restartAfterSuspension(
                         reply,
@@ -119,11 +119,7 @@ final class RequestRouter {
                                 CompletableFuture.completedFuture(null), /* survivesDisconnect= */ false));
                 return true;
             }
-            if (!access.hasChanged()) {
-                return forwardOrFail(reply, ShardGroupTopology.LEADER, refusal);
-            }
-            ReplyScheduler.fail(reply, new SynapException(ErrorCode.LEADER_LOST));
-            return false;
+            return forwardOrFail(reply, ShardGroupTopology.LEADER, refusal);
         }
         ReplyScheduler.fail(reply, failure);
         return false;
@@ -198,7 +194,7 @@ final class RequestRouter {
 
     private boolean forwardOrFail(PendingReply reply, int shard, SynapException fallbackError) {
         scheduler.endSlice();
-        if (reply.forward(shard)) {
+        if (!reply.effects().mayHaveChanged() && reply.forward(shard)) {
             reply.refundQuota();
             return true;
         }

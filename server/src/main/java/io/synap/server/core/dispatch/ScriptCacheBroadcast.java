@@ -55,8 +55,7 @@ public final class ScriptCacheBroadcast {
         // A pipelined script.evalsha must not overtake its script.load.
         call.holdLaterCommands();
         call.await(
-                PartialGather.start(topology, groups, CommandRpcs.EXECUTE.asIdempotent(), _ -> command, isFatal),
-                parts -> {
+                PartialGather.start(topology, groups, CommandRpcs.EXECUTE.asRead(), _ -> command, isFatal), parts -> {
                     Value merged = parts.responses().values().stream()
                             .map(RemoteCommandClient::decode)
                             .reduce(ownResult, (left, right) -> left.isNull() ? right : merge(left, right));

@@ -10,6 +10,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.Utf8;
@@ -46,6 +47,7 @@ final class SplitCommand {
 
     private final RemoteCommandClient client;
     private final RemoteCommand command;
+    private final RequestEffects effects;
     private final Optional<IdempotencySequencer> session;
     private final List<byte[]> keys = new ArrayList<>();
     private final List<Part> finishedParts = new CopyOnWriteArrayList<>();
@@ -53,6 +55,7 @@ final class SplitCommand {
 
     SplitCommand(RemoteCommandClient client, PendingReply request, String route, JsonObjectReader payload) {
         this.client = client;
+        this.effects = request.effects();
         this.command = RemoteCommand.of(request, route, Arguments.none());
         this.session = Optional.ofNullable(request.session());
         for (JsonNode key : payload.requireNode(KEYS)) {
@@ -71,7 +74,7 @@ final class SplitCommand {
         IntStream.range(0, keys.size())
                 .boxed()
                 .collect(Collectors.groupingBy(position -> owners[shardOf(position)]))
-                .forEach((group, positions) -> jobs.add(client.start(group, _ -> {
+                .forEach((group, positions) -> jobs.add(client.start(group, effects, _ -> {
                     executeOrSplitByShard(positions);
                     return NoBody.INSTANCE;
                 })));
@@ -127,27 +130,27 @@ final class SplitCommand {
         reservedBytes.addAndGet(bytes);
     }
 
-    /** Returns the error of the whole command, which must not tell the client that nothing has changed if a part may have written. */
+    /** Returns the error of the whole command. The error of one part describes it only if no part may have written. */
     private Throwable errorOf(List<CompletableFuture<NoBody>> jobs) {
         List<Throwable> failures = jobs.stream()
                 .filter(CompletableFuture::isCompletedExceptionally)
                 .map(CompletableFuture::exceptionNow)
                 .toList();
-        if (!command.mayWrite() || !(failures.getFirst() instanceof SynapException first)) {
-            return failures.getFirst();
+        // In a session a rejection is final, which does not hold for the keys of a part that was unavailable.
+        Throwable failure = failures.stream()
+                .filter(each ->
+                        each instanceof SynapException error && error.code().retryIsSafe())
+                .findFirst()
+                .orElse(failures.getFirst());
+        if (!(failure instanceof SynapException error)) {
+            return failure;
         }
-        boolean isUnanimous = failures.stream()
-                .allMatch(failure -> failure instanceof SynapException other && other.code() == first.code());
-        boolean describesWholeCommand = switch (first.code().kind()) {
-            case INDETERMINATE -> true;
-            case INVALID, REJECTED -> finishedParts.isEmpty();
-            case UNAVAILABLE, FAULT -> false;
-        };
-        return isUnanimous && describesWholeCommand
-                ? first
-                : new SynapException(
-                        ErrorCode.LEADER_LOST,
-                        "the command may have been executed for some of its keys: " + first.getMessage());
+        boolean isUnknownForAllParts = error.code().kind() == ErrorCode.Kind.INDETERMINATE
+                && failures.stream()
+                        .allMatch(each -> each instanceof SynapException other && other.code() == error.code());
+        return isUnknownForAllParts
+                ? error
+                : effects.errorOfStep(error, "the command may have been executed for some of its keys");
     }
 
     private Value merge() {

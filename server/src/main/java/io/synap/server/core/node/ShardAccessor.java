@@ -24,6 +24,7 @@ import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import io.synap.server.core.time.NodeClock;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.ShardNotServedException;
 import java.util.ArrayList;
@@ -107,8 +108,11 @@ public final class ShardAccessor {
     /** The shards of the names that the current command has used; bit i is shard i. */
     private long usedShards;
 
-    /** Whether the current command has made a change that is not idempotent. */
+    /** Whether the current run or slice of a handler has made a change that a restart would repeat. */
     private boolean hasChanged;
+
+    /** The request to which the writes belong; null if there is none. */
+    private @Nullable RequestEffects requestEffects;
 
     /** The number of effects made through this accessor: writes, and messages that transactions publish. */
     private long effectCount;
@@ -397,7 +401,7 @@ public final class ShardAccessor {
         refusedShards = 0;
     }
 
-    /** Whether the current command has changed something, so that it must not be retried. */
+    /** Whether the handler has changed something since {@link #beginCommand}, so that it must not be restarted. */
     public boolean hasChanged() {
         return hasChanged;
     }
@@ -405,6 +409,20 @@ public final class ShardAccessor {
     void markChanged() {
         hasChanged = true;
         effectCount++;
+        effects().markChanged();
+    }
+
+    /** Attributes the following writes to a request; null unbinds them. */
+    public void bindEffects(@Nullable RequestEffects effects) {
+        requestEffects = effects;
+    }
+
+    /** The effects of the request that is being executed. An accessor that may block follows its thread. */
+    public RequestEffects effects() {
+        if (requestEffects != null) {
+            return requestEffects;
+        }
+        return mayBlock ? RequestEffects.ofThread() : RequestEffects.NONE;
     }
 
     /** Counts a message that the transaction publishes at its end in {@link #effectCount}. */
@@ -436,7 +454,7 @@ public final class ShardAccessor {
      */
     public @Nullable SynapException forwardingRefusal(int shard) {
         if (hasChanged) {
-            return ShardNotServedException.unknownOutcome();
+            return ShardNotServedException.movedDuringRequest();
         }
         // A command that has also used a shard of this group spans two groups, so neither can execute it.
         return (usedShards & ~(1L << shard) & node.groups().servedShards()) == 0
@@ -860,13 +878,24 @@ public final class ShardAccessor {
         idempotencyStamper.admit(admission, operation, stamped, this);
         byte type = EncodedOperation.type(operation);
         if (writeWithoutAdmission(index, stamped, sink).applied()) {
-            effectCount++;
-            // Creating or configuring a queue or room is idempotent, so the command can still be retried or forwarded.
-            hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
+            recordApplied(type);
         } else if (outcome.rejection() == ErrorCode.INVALID_ARGUMENT) {
             idempotencyStamper.checkRequestNumberNotReused(stamped, this);
         }
         return outcome;
+    }
+
+    private void recordApplied(byte type) {
+        if (type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE) {
+            markChanged();
+            return;
+        }
+        // Creating or configuring a queue or room is idempotent, so the handler can still be restarted.
+        effectCount++;
+        boolean isCreation = outcome.number() == 1;
+        if (!isCreation) {
+            effects().markChanged();
+        }
     }
 
     /**

@@ -5,6 +5,7 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.server.core.notify.KeyspaceEventType;
@@ -154,8 +155,11 @@ public final class ShardBatchWriter {
         for (int i = 0; i < batch.count(); i++) {
             access.transaction.ensureUndeliveredNotRemoved(batch.operation(i));
         }
-        access.markChanged();
         access.transaction().requireRecordCapacity(batch.count(), batch.bytes());
+        // An expiry is not a change of the request that happens to meet the expired room.
+        if (batch.count() > 0 && EncodedOperation.type(batch.operation(0)) != OperationType.ROOM_EXPIRED) {
+            access.markChanged();
+        }
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
@@ -209,7 +213,10 @@ public final class ShardBatchWriter {
                     operation,
                     OperationResultSink.NONE,
                     /* isMemoryStable= */ false);
-            sum += outcome.applied() ? outcome.number() : 0;
+            if (outcome.applied()) {
+                sum += outcome.number();
+                access.markChanged();
+            }
         }
         return sum;
     }

@@ -1,5 +1,6 @@
 package io.synap.server.core.rpc;
 
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.Optional;
 import java.util.function.Function;
@@ -15,18 +16,27 @@ public record ScatterRpc<Q, R>(ShardGroupRpc<Request<Q>, Response<R>> perGroup) 
     public record Request<Q>(long shards, Q body) {}
 
     /** The response for the shards that the receiver serves. It has no body if there are none. */
-    public record Response<R>(long shards, Optional<R> body) {}
+    public record Response<R>(long shards, Optional<R> body) {
+        /** The response that covers no shard, so that the caller asks again. */
+        public static <R> Response<R> none() {
+            return new Response<>(0, Optional.empty());
+        }
+    }
 
     public static <Q, R> ScatterRpc<Q, R> of(
-            String name, Idempotence idempotence, RpcCodec<Q> request, RpcCodec<R> response) {
-        return of(name, idempotence, request, _ -> response);
+            String name, Effect effect, Idempotence idempotence, RpcCodec<Q> request, RpcCodec<R> response) {
+        return of(name, effect, idempotence, request, _ -> response);
     }
 
     /** Declares an RPC whose response encoding depends on the request. */
     public static <Q, R> ScatterRpc<Q, R> of(
-            String name, Idempotence idempotence, RpcCodec<Q> request, Function<Q, RpcCodec<R>> response) {
+            String name,
+            Effect effect,
+            Idempotence idempotence,
+            RpcCodec<Q> request,
+            Function<Q, RpcCodec<R>> response) {
         return new ScatterRpc<>(ShardGroupRpc.<Request<Q>, Response<R>>of(
-                name, idempotence, requestCodec(request), sent -> responseCodec(response.apply(sent.body()))));
+                name, effect, idempotence, requestCodec(request), sent -> responseCodec(response.apply(sent.body()))));
     }
 
     public ScatterRpc<Q, R> sinceLevel(int level) {

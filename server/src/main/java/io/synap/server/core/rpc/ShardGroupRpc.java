@@ -19,6 +19,7 @@ import java.util.function.Function;
  */
 public record ShardGroupRpc<Q, R>(
         String name,
+        Effect effect,
         Idempotence idempotence,
         RpcCodec<Q> requestCodec,
         Function<Q, RpcCodec<R>> responseCodec,
@@ -27,6 +28,18 @@ public record ShardGroupRpc<Q, R>(
         boolean hasErrorCode) {
     /** The feature level of an RPC that is sent to any group. A version without the RPC refuses it. */
     private static final int ANY_LEVEL = 0;
+
+    /** What an RPC can change. It decides what a failed attempt means for the client's request. */
+    public enum Effect {
+        /** A read, a notification, or the copying of state that is already committed. */
+        NONE,
+        /** An attempt that gets no response may have changed something. */
+        WRITE,
+        /** As WRITE, and the handler validates each attempt anew. The rejection of a retry says nothing about the original. */
+        VALIDATED_WRITE,
+        /** As WRITE, and a retry completes the change that an earlier attempt has begun. */
+        RESUMABLE_WRITE
+    }
 
     /** The effect of a duplicate request. It decides whether the client may retry after an unknown outcome. */
     public enum Idempotence {
@@ -55,33 +68,64 @@ public record ShardGroupRpc<Q, R>(
     }
 
     public static <Q, R> ShardGroupRpc<Q, R> of(
-            String name, Idempotence idempotence, RpcCodec<Q> request, RpcCodec<R> response) {
-        return of(name, idempotence, request, _ -> response);
+            String name, Effect effect, Idempotence idempotence, RpcCodec<Q> request, RpcCodec<R> response) {
+        return of(name, effect, idempotence, request, _ -> response);
     }
 
     static <Q, R> ShardGroupRpc<Q, R> of(
-            String name, Idempotence idempotence, RpcCodec<Q> request, Function<Q, RpcCodec<R>> response) {
+            String name,
+            Effect effect,
+            Idempotence idempotence,
+            RpcCodec<Q> request,
+            Function<Q, RpcCodec<R>> response) {
         return new ShardGroupRpc<>(
-                name, idempotence, request, response, ANY_LEVEL, Admission.CLUSTER_GROUPS, /* hasErrorCode= */ true);
+                name,
+                effect,
+                idempotence,
+                request,
+                response,
+                ANY_LEVEL,
+                Admission.CLUSTER_GROUPS,
+                /* hasErrorCode= */ true);
     }
 
     public ShardGroupRpc<Q, R> sinceLevel(int level) {
-        return new ShardGroupRpc<>(name, idempotence, requestCodec, responseCodec, level, admission, hasErrorCode);
+        return new ShardGroupRpc<>(
+                name, effect, idempotence, requestCodec, responseCodec, level, admission, hasErrorCode);
     }
 
     public ShardGroupRpc<Q, R> withAdmission(Admission rule) {
-        return new ShardGroupRpc<>(name, idempotence, requestCodec, responseCodec, featureLevel, rule, hasErrorCode);
+        return new ShardGroupRpc<>(
+                name, effect, idempotence, requestCodec, responseCodec, featureLevel, rule, hasErrorCode);
     }
 
-    /** Returns the declaration for requests that are safe to repeat, such as the reads of an RPC that can also write. */
-    public ShardGroupRpc<Q, R> asIdempotent() {
+    /** Returns the declaration for those requests of a writing RPC that change no data. */
+    public ShardGroupRpc<Q, R> asRead() {
         return new ShardGroupRpc<>(
-                name, Idempotence.IDEMPOTENT, requestCodec, responseCodec, featureLevel, admission, hasErrorCode);
+                name,
+                Effect.NONE,
+                Idempotence.IDEMPOTENT,
+                requestCodec,
+                responseCodec,
+                featureLevel,
+                admission,
+                hasErrorCode);
     }
 
     public ShardGroupRpc<Q, R> withoutErrorCode() {
         return new ShardGroupRpc<>(
-                name, idempotence, requestCodec, responseCodec, featureLevel, admission, /* hasErrorCode= */ false);
+                name,
+                effect,
+                idempotence,
+                requestCodec,
+                responseCodec,
+                featureLevel,
+                admission,
+                /* hasErrorCode= */ false);
+    }
+
+    public boolean writes() {
+        return effect != Effect.NONE;
     }
 
     /** Whether the request may be sent again after an attempt with an unknown outcome. */

@@ -18,12 +18,12 @@ public interface ScatterGather {
      */
     ScatterGather NONE = new ScatterGather() {
         @Override
-        public <T> CompletionStage<T> start(Job<T> job) {
+        public <T> CompletionStage<T> start(RequestEffects effects, Job<T> job) {
             throw refusal();
         }
 
         @Override
-        public <T> CompletionStage<T> start(int group, Job<T> job) {
+        public <T> CompletionStage<T> start(int group, RequestEffects effects, Job<T> job) {
             throw refusal();
         }
 
@@ -75,15 +75,16 @@ public interface ScatterGather {
     /**
      * Starts a job without blocking.
      *
+     * @param effects records the writes and the writing RPCs of the job
      * @throws SynapException OVERLOADED if too many jobs are running
      */
-    <T> CompletionStage<T> start(Job<T> job);
+    <T> CompletionStage<T> start(RequestEffects effects, Job<T> job);
 
     /**
-     * Starts a job for the shards of one group, like {@link #start(Job)}. An outage of that group does not delay the
+     * Starts a job for the shards of one group, like {@link #start(RequestEffects, Job)}. An outage of that group does not delay the
      * jobs for other groups.
      */
-    <T> CompletionStage<T> start(int group, Job<T> job);
+    <T> CompletionStage<T> start(int group, RequestEffects effects, Job<T> job);
 
     /**
      * Calls the leader of a group once, and blocks.
@@ -98,8 +99,8 @@ public interface ScatterGather {
      *
      * @param group supplies the target group for each attempt; 0 while there is none
      * @param request called for each attempt
-     * @throws SynapException NO_LEADER if there is no response within the timeout; LEADER_LOST if the outcome of an RPC
-     *     that is not idempotent is unknown
+     * @throws SynapException NO_LEADER if there is no response within the timeout; LEADER_LOST if a writing attempt
+     *     got no response
      */
     <Q, R> R callWithRetry(IntSupplier group, long timeoutMillis, ShardGroupRpc<Q, R> rpc, Supplier<Q> request)
             throws InterruptedException;
@@ -108,8 +109,8 @@ public interface ScatterGather {
      * Calls the leader of the group that serves a shard, and blocks. Retries during a migration or a failover.
      *
      * @param request called for each attempt
-     * @throws SynapException NO_LEADER if there is no response in time; LEADER_LOST if the outcome of an RPC that is not
-     *     idempotent is unknown
+     * @throws SynapException NO_LEADER if there is no response in time; LEADER_LOST if a writing attempt got no
+     *     response
      */
     <Q, R> R callOwner(int shard, ShardGroupRpc<Q, R> rpc, Supplier<Q> request) throws InterruptedException;
 

@@ -41,8 +41,7 @@ public final class ShardNotServedException extends SynapException {
     }
 
     /** Creates the error for a write whose shard has left between two of its steps. */
-    public static SynapException unknownOutcome() {
-        return new SynapException(
-                ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
+    public static SynapException movedDuringRequest() {
+        return new SynapException(ErrorCode.SHARD_MOVING, "the shard has moved during the request");
     }
 }

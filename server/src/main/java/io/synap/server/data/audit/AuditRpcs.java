@@ -9,6 +9,7 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 
 /** The RPC that sends an audit event to the shard group that serves the audit room. Stateless. */
@@ -25,7 +26,11 @@ final class AuditRpcs {
     static final RpcCodec<AuditEvent> EVENT = fields(AuditEvent.class, STRING, STRING, STRING, STRING_MAP);
 
     static final ShardGroupRpc<AuditAppendRequest, NoBody> APPEND = ShardGroupRpc.of(
-            "audit event", Idempotence.AT_LEAST_ONCE, fields(AuditAppendRequest.class, EVENT, INT64, INT64), NO_BODY);
+            "audit event",
+            Effect.WRITE,
+            Idempotence.AT_LEAST_ONCE,
+            fields(AuditAppendRequest.class, EVENT, INT64, INT64),
+            NO_BODY);
 
     private AuditRpcs() {}
 }

@@ -10,6 +10,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.data.completion.CompletionEventPublisher.Task;
@@ -32,6 +33,7 @@ final class CompletionRpcs {
     /** Enqueues a task in the group that serves its {@linkplain #routingName room or queue}. */
     static final ShardGroupRpc<Task, NoBody> ENQUEUE = ShardGroupRpc.of(
             "completion",
+            Effect.WRITE,
             Idempotence.AT_LEAST_ONCE,
             RpcCodec.of(CompletionRpcs::writeTask, CompletionRpcs::readTask),
             NO_BODY);

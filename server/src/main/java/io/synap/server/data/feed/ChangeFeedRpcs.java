@@ -114,6 +114,7 @@ final class ChangeFeedRpcs {
 
     static final ShardGroupRpc<ReadRequest, ReadResponse> READ = ShardGroupRpc.of(
                     "read changes",
+                    ShardGroupRpc.Effect.NONE,
                     ShardGroupRpc.Idempotence.IDEMPOTENT,
                     fields(
                             ReadRequest.class,

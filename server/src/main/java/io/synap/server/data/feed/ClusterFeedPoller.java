@@ -7,6 +7,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.feed.ChangeFeedRpcs.Change;
 import io.synap.server.data.feed.ChangeFeedRpcs.ChangeSet;
@@ -165,7 +166,8 @@ final class ClusterFeedPoller {
         ReadRequest request = poll.request();
         CompletionStage<ReadResponse> call;
         try {
-            call = rpcClient.start(group, _ -> rpcClient.call(group, ChangeFeedRpcs.READ, request));
+            call = rpcClient.start(
+                    group, RequestEffects.NONE, _ -> rpcClient.call(group, ChangeFeedRpcs.READ, request));
         } catch (SynapException e) {
             call = CompletableFuture.failedFuture(e);
         }

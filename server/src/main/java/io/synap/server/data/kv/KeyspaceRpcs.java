@@ -14,6 +14,7 @@ import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,22 +69,31 @@ final class KeyspaceRpcs {
     });
 
     static final ScatterRpc<NoBody, KeyCountResponse> COUNT = ScatterRpc.of(
-            "count keys", Idempotence.IDEMPOTENT, NO_BODY, fields(KeyCountResponse.class, INT64, DEADLINE.optional()));
+            "count keys",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            NO_BODY,
+            fields(KeyCountResponse.class, INT64, DEADLINE.optional()));
 
     /** Returns the number of deleted keys. */
     static final ScatterRpc<FlushKeysRequest, Long> FLUSH = ScatterRpc.of(
             "flush keys",
+            Effect.WRITE,
             Idempotence.DEDUPLICATED,
             fields(FlushKeysRequest.class, RpcAttempt.TRAILER, DEADLINE.untilEnd()),
             INT64);
 
     /** The request is a random seed. */
-    static final ScatterRpc<Long, RandomKeyResponse> RANDOM_KEY =
-            ScatterRpc.of("random key", Idempotence.IDEMPOTENT, INT64, fields(RandomKeyResponse.class, INT64, BYTES));
+    static final ScatterRpc<Long, RandomKeyResponse> RANDOM_KEY = ScatterRpc.of(
+            "random key", Effect.NONE, Idempotence.IDEMPOTENT, INT64, fields(RandomKeyResponse.class, INT64, BYTES));
 
     /** Returns the chunks that have keys, followed by an empty chunk that marks where the scan continues. */
     static final ScatterRpc<ScanKeysRequest, List<ScanChunk>> SCAN = ScatterRpc.of(
-            "scan keys", Idempotence.IDEMPOTENT, fields(ScanKeysRequest.class, STRING, STRING, STRING, INT32), CHUNKS);
+            "scan keys",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            fields(ScanKeysRequest.class, STRING, STRING, STRING, INT32),
+            CHUNKS);
 
     private KeyspaceRpcs() {}
 }

@@ -15,6 +15,7 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.KeyspaceRpcs.FlushDeadline;
@@ -27,7 +28,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
@@ -131,9 +131,11 @@ public final class KeyspaceScatterGather {
     static CompletionStage<Long> countKeys(ShardAccessor accessor) {
         return accessor.groups()
                 .scatterGather()
-                .start(groupQuery -> groupQuery.query(KeyspaceRpcs.COUNT, -1L, NoBody.INSTANCE).stream()
-                        .mapToLong(KeyCountResponse::count)
-                        .sum());
+                .start(
+                        RequestEffects.NONE,
+                        groupQuery -> groupQuery.query(KeyspaceRpcs.COUNT, -1L, NoBody.INSTANCE).stream()
+                                .mapToLong(KeyCountResponse::count)
+                                .sum());
     }
 
     /**
@@ -142,7 +144,8 @@ public final class KeyspaceScatterGather {
      * supply no deadline.
      */
     static CompletionStage<Long> flushAllGroups(ShardAccessor accessor) {
-        return accessor.groups().scatterGather().start(groupQuery -> {
+        RequestEffects effects = accessor.effects();
+        return accessor.groups().scatterGather().start(effects, groupQuery -> {
             List<FlushDeadline> deadlines = groupQuery.query(KeyspaceRpcs.COUNT, -1L, NoBody.INSTANCE).stream()
                     .flatMap(response -> response.flushDeadline().stream())
                     .toList();
@@ -157,20 +160,15 @@ public final class KeyspaceScatterGather {
                                 -1L,
                                 () -> new FlushKeysRequest(Optional.of(attempts.get()), deadlines));
                 return counts.stream().mapToLong(Long::longValue).sum();
-            } catch (SynapException | InterruptedException e) {
-                // The code must be LEADER_LOST, because other codes mean that nothing has changed, and clients retry
-                // them.
-                throw new SynapException(
-                        ErrorCode.LEADER_LOST,
-                        "the flush may be partial, and may still take effect: "
-                                + Objects.requireNonNullElse(e.getMessage(), "the server is shutting down"));
+            } catch (SynapException e) {
+                throw effects.errorOfStep(e, "the flush may be partial, and may still take effect");
             }
         });
     }
 
     /** Returns a random key, from a group that is chosen in proportion to its number of keys. */
     static CompletionStage<Optional<Bytes>> randomKey(ShardAccessor accessor, long seed) {
-        return accessor.groups().scatterGather().start(groupQuery -> {
+        return accessor.groups().scatterGather().start(RequestEffects.NONE, groupQuery -> {
             RandomGenerator random = new SplittableRandom(seed);
             Optional<Bytes> key = Optional.empty();
             long sum = 0;
@@ -198,7 +196,7 @@ public final class KeyspaceScatterGather {
             int limit) {
         int firstShard = ScanCursorCodec.shardOf(ScanCursorCodec.parse(accessor, cursor));
         ScanChunk start = new ScanChunk(firstShard, cursor == null ? "" : cursor, List.of());
-        return accessor.groups().scatterGather().start(groupQuery -> {
+        return accessor.groups().scatterGather().start(RequestEffects.NONE, groupQuery -> {
             ScatterGatherNames pageKeys = new ScatterGatherNames();
             NativeByteString text = new NativeByteString();
             int rounds = 0;

@@ -12,6 +12,7 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -80,6 +81,7 @@ final class PubSubRpcs {
 
     static final ShardGroupRpc<ForwardedBatch, BatchResponse> MESSAGES = ShardGroupRpc.of(
             "messages",
+            Effect.WRITE,
             Idempotence.DEDUPLICATED_IN_TERM,
             fields(ForwardedBatch.class, INT64, INT64, BOOLEAN, INDEXES, MESSAGE.list()),
             fields(BatchResponse.class, INDEXES, INT32.untilEnd()));
@@ -87,16 +89,18 @@ final class PubSubRpcs {
     /** Returns no update if the receiver has too many patterns to list, and so needs every message. */
     static final ShardGroupRpc<InterestRequest, Optional<InterestUpdate>> INTEREST = ShardGroupRpc.of(
             "interest",
+            Effect.NONE,
             Idempotence.IDEMPOTENT,
             fields(InterestRequest.class, INT32, INT64, INT64),
             RpcCodec.of(PubSubRpcs::writeUpdate, PubSubRpcs::readUpdate));
 
     /** Invalidates the receiver's copy of the interest of the group with this number. */
     static final ShardGroupRpc<Integer, NoBody> INTEREST_CHANGED =
-            ShardGroupRpc.of("interest changed", Idempotence.IDEMPOTENT, INT32, NO_BODY);
+            ShardGroupRpc.of("interest changed", Effect.NONE, Idempotence.IDEMPOTENT, INT32, NO_BODY);
 
     static final ShardGroupRpc<ReportRequest, SubscriptionReport> REPORT = ShardGroupRpc.of(
                     "report subscriptions",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(ReportRequest.class, PATTERN.withPresenceFlag(), INT64),
                     fields(

@@ -11,6 +11,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.Optional;
 
@@ -24,6 +25,7 @@ final class FunctionLibraryRpcs {
     /** Returns the libraries of group 1, unless the caller has cached them. */
     static final ShardGroupRpc<ReadLibrariesRequest, Optional<Bytes>> READ = ShardGroupRpc.of(
                     "read libraries",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(ReadLibrariesRequest.class, INT32, INT64, SHORT_STRING),
                     BYTES.withPresenceFlag())
@@ -32,6 +34,7 @@ final class FunctionLibraryRpcs {
     /** A compare-and-set of all libraries in group 1. */
     static final ShardGroupRpc<ReplaceLibrariesRequest, NoBody> REPLACE = ShardGroupRpc.of(
                     "replace libraries",
+                    Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     fields(ReplaceLibrariesRequest.class, SHORT_STRING, BYTES),
                     NO_BODY)
@@ -39,12 +42,12 @@ final class FunctionLibraryRpcs {
 
     /** Returns the next stamp of the group with this number. */
     static final ShardGroupRpc<Integer, Long> STAMP = ShardGroupRpc.of(
-                    "stamp libraries", Idempotence.AT_MOST_ONCE, INT32, INT64)
+                    "stamp libraries", Effect.WRITE, Idempotence.AT_MOST_ONCE, INT32, INT64)
             .sinceLevel(FeatureLevel.SHARED_STATE);
 
     /** Makes a group pull the libraries from group 1. */
     static final ShardGroupRpc<NoBody, NoBody> PULL = ShardGroupRpc.of(
-                    "pull function libraries", Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
+                    "pull function libraries", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
             .sinceLevel(FeatureLevel.SHARED_STATE);
 
     private FunctionLibraryRpcs() {}

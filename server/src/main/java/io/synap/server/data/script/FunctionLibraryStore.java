@@ -5,6 +5,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.core.node.SystemRecordService;
+import io.synap.server.core.topology.RequestEffects;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -127,7 +128,8 @@ public final class FunctionLibraryStore {
      *
      * @param bytes the memory that the change holds while it is queued
      */
-    public synchronized CompletionStage<?> enqueueChange(long bytes, Consumer<Map<String, FunctionLibrary>> change) {
+    public synchronized CompletionStage<?> enqueueChange(
+            RequestEffects effects, long bytes, Consumer<Map<String, FunctionLibrary>> change) {
         if (pendingBytes.get() > PENDING_BYTES_MAX) {
             throw new SynapException(ErrorCode.OVERLOADED);
         }
@@ -135,7 +137,7 @@ public final class FunctionLibraryStore {
         // Ignore a failure of the previous change, which was reported to its own caller.
         lastChange = lastChange
                 .handle((_, _) -> change)
-                .thenCompose(this::applyLocallyOrShared)
+                .thenCompose(queued -> applyLocallyOrShared(effects, queued))
                 .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes - CHANGE_OVERHEAD_BYTES));
         return lastChange;
     }
@@ -151,8 +153,9 @@ public final class FunctionLibraryStore {
         return currentSync != null && currentSync.isActive();
     }
 
-    private CompletionStage<?> applyLocallyOrShared(Consumer<Map<String, FunctionLibrary>> change) {
-        return isShared() ? Objects.requireNonNull(sync).applyClusterWide(change) : enqueueLocalChange(change);
+    private CompletionStage<?> applyLocallyOrShared(
+            RequestEffects effects, Consumer<Map<String, FunctionLibrary>> change) {
+        return isShared() ? Objects.requireNonNull(sync).applyClusterWide(effects, change) : enqueueLocalChange(change);
     }
 
     /** Applies a change to the records of this group, after all earlier ones. */

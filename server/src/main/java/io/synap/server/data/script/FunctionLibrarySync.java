@@ -10,6 +10,7 @@ import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.data.script.FunctionLibraryRpcs.ReadLibrariesRequest;
 import io.synap.server.data.script.FunctionLibraryRpcs.ReplaceLibrariesRequest;
@@ -79,15 +80,15 @@ final class FunctionLibrarySync {
     }
 
     /** Completes when the change is committed, and each reachable group has it. */
-    CompletionStage<?> applyClusterWide(Consumer<Map<String, FunctionLibrary>> change) {
-        return sync.rpc().start(_ -> {
+    CompletionStage<?> applyClusterWide(RequestEffects effects, Consumer<Map<String, FunctionLibrary>> change) {
+        return sync.rpc().start(effects, _ -> {
             try {
                 if (!tryChangeLocally(change)) {
                     changeInFirstGroup(sync::callFirstGroup, change);
                 }
             } catch (IOException e) {
-                LOG.debug("a change of the libraries has an unknown outcome", e);
-                throw new SynapException(ErrorCode.LEADER_LOST);
+                throw new SynapException(
+                        ErrorCode.NO_LEADER, "the change of the libraries was not confirmed: " + e.getMessage());
             }
             sync.notifyGroups(SUBJECT, FunctionLibraryRpcs.PULL);
             return true;

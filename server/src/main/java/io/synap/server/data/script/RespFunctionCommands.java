@@ -212,7 +212,7 @@ final class RespFunctionCommands {
             Consumer<Map<String, FunctionLibrary>> change) {
         long bytes = call.arguments().totalLengthFrom(0)
                 + added.stream().mapToLong(FunctionLibrary::bytes).sum();
-        CompletionStage<?> done = libraries.enqueueChange(bytes, change);
+        CompletionStage<?> done = libraries.enqueueChange(call.access().effects(), bytes, change);
         call.caller().suspend().completeAfter(done, (reply, _) -> replyWriter.accept(reply));
     }
 

@@ -5,6 +5,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.data.topic.TopicRpcs.PartitionStatsEntry;
@@ -40,7 +41,10 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         for (Map.Entry<Integer, List<Bytes>> entry : byGroup.entrySet()) {
             combined = combined.thenCombine(
                     groups.scatterGather()
-                            .start(entry.getKey(), shards -> fetch(shards, entry.getValue(), withHistory)),
+                            .start(
+                                    entry.getKey(),
+                                    RequestEffects.NONE,
+                                    shards -> fetch(shards, entry.getValue(), withHistory)),
                     RemotePartitionStats::merge);
         }
         return combined;

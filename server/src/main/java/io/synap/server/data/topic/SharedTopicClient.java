@@ -13,6 +13,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
@@ -145,15 +146,21 @@ public final class SharedTopicClient {
                 != groups.owner(HashSlots.shardOf(topic.toArray()))) {
             ensureFeatureLevel();
             ScatterGather scatterGather = groups.scatterGather();
+            // Sharing a topic changes nothing that the client can observe.
             // Target group 0 means that no particular shard group needs an additional update of its copies.
             CoordinatorCall<ShareTopicsRequest> share = new CoordinatorCall<>(
                     scatterGather,
+                    executor.scheduler(),
+                    RequestEffects.NONE,
                     MigrationRpcs.SHARE_TOPICS,
                     (attempt, _) -> new ShareTopicsRequest(List.of(topic), 0, Optional.of(attempt)));
             // Convert the topic only if it exists. Otherwise the resumed handler finds no shared topic, and fails
             // above.
             throw executor.prepareSuspension(scatterGather
-                    .start(CoordinatorCall.COORDINATOR_JOB_GROUP, shards -> TopicPartExecutor.exists(shards, topic))
+                    .start(
+                            CoordinatorCall.COORDINATOR_JOB_GROUP,
+                            RequestEffects.NONE,
+                            shards -> TopicPartExecutor.exists(shards, topic))
                     .thenCompose(exists -> exists ? share.start() : CompletableFuture.completedFuture(false)));
         }
     }
@@ -200,6 +207,12 @@ public final class SharedTopicClient {
     }
 
     private <Q> RuntimeException suspend(ShardGroupRpc<Q, NoBody> rpc, CoordinatorCall.Request<Q> request) {
-        return executor.prepareSuspension(new CoordinatorCall<>(groups.scatterGather(), rpc, request).start());
+        return executor.prepareSuspension(new CoordinatorCall<>(
+                        groups.scatterGather(),
+                        executor.scheduler(),
+                        executor.currentReply().effects(),
+                        rpc,
+                        request)
+                .start());
     }
 }

@@ -18,6 +18,7 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopic.State;
@@ -70,8 +71,8 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>Each step is idempotent, so the next request, or the background thread of any later leader, completes an
- * interrupted change. A request that fails after its change may have begun gets LEADER_LOST; other errors mean that
- * nothing has changed.
+ * interrupted change. Step 1 counts in the {@link RequestEffects} of the RPC, so a request that fails later has an unknown
+ * outcome.
  *
  * <p>Any group may have been restored from a backup. Therefore group 1 adopts active topics that it does not know, and
  * missing parts of active topics are recreated. A topic for which any group has a tombstone is deleted again.
@@ -316,7 +317,7 @@ public final class SharedTopicCoordinator {
         if (current != null && current.id() == id) {
             commitAndComplete(List.of(current.deleting()));
             if (table.find(name) != null) {
-                throw new SynapException(ErrorCode.LEADER_LOST, "a shard group has a later state of the topic");
+                throw new SynapException(ErrorCode.NO_LEADER, "a shard group has a later state of the topic");
             }
         } else if (!isRetry && (before == null || before.state() != State.DELETING)) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
@@ -324,22 +325,25 @@ public final class SharedTopicCoordinator {
     }
 
     /**
-     * Completes the pending change of a topic.
+     * Completes the pending change of a topic. If that fails and the change is the request's own, the request's outcome is
+     * unknown.
      *
      * @param id the id of the topic in the request
-     * @throws SynapException LEADER_LOST if the failed change is the request's own, because other errors mean that
-     *     nothing has changed
      */
     private void completeInterruptedChange(Bytes name, long id, Predicate<SharedTopic> isPending)
             throws IOException, InterruptedException {
         SharedTopic before = table.find(name);
-        try {
+        // The change may be that of another request.
+        try (var _ = RequestEffects.NONE.bindToThread()) {
             applyToShardsAndSyncCopies(topic -> topic.name().equals(name) && isPending.test(topic));
         } catch (SynapException e) {
             // True if the pending change creates, alters or deletes the very topic that this request names.
             boolean hasBegun =
                     before != null && before.id() == id && before.state() != State.SHARING && isPending.test(before);
-            throw hasBegun ? new SynapException(ErrorCode.LEADER_LOST, String.valueOf(e.getMessage())) : e;
+            if (hasBegun) {
+                RequestEffects.ofThread().markChanged();
+            }
+            throw errorOfStep(e);
         }
     }
 
@@ -348,17 +352,20 @@ public final class SharedTopicCoordinator {
      * date.
      */
     private void convertToShared(List<Bytes> names, int targetGroup) throws IOException, InterruptedException {
-        if (!names.isEmpty()) {
-            completePending(Set.copyOf(names));
-            List<SharedTopic> added = names.stream()
-                    .filter(name -> table.find(name) == null)
-                    .map(name -> SharedTopic.sharing(name, random.nextLong()))
-                    .toList();
-            ensureCapacity(added);
-            commitAndComplete(added);
-        }
-        if (targetGroup != 0 && targetGroup != topology.ownGroup()) {
-            syncGroup(targetGroup);
+        // No client can observe a conversion, so a complete one does not count as a change of the request.
+        try (var _ = new RequestEffects().bindToThread()) {
+            if (!names.isEmpty()) {
+                completePending(Set.copyOf(names));
+                List<SharedTopic> added = names.stream()
+                        .filter(name -> table.find(name) == null)
+                        .map(name -> SharedTopic.sharing(name, random.nextLong()))
+                        .toList();
+                ensureCapacity(added);
+                commitAndComplete(added);
+            }
+            if (targetGroup != 0 && targetGroup != topology.ownGroup()) {
+                syncGroup(targetGroup);
+            }
         }
     }
 
@@ -375,7 +382,7 @@ public final class SharedTopicCoordinator {
     }
 
     /** Commits the pending states in group 1, and then completes the changes. */
-    private void commitAndComplete(List<SharedTopic> changes) throws InterruptedException {
+    private void commitAndComplete(List<SharedTopic> changes) throws IOException, InterruptedException {
         // Shared topics require a minimum feature level (data format version).
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
         try {
@@ -383,9 +390,13 @@ public final class SharedTopicCoordinator {
                 var _ = store.update(SystemRecordOperation.ANY_VERSION, page, List.of());
             }
             completePending(changes.stream().map(SharedTopic::name).collect(Collectors.toSet()));
-        } catch (IOException | SynapException e) {
-            throw new SynapException(ErrorCode.LEADER_LOST, String.valueOf(e.getMessage()));
+        } catch (SynapException e) {
+            throw errorOfStep(e);
         }
+    }
+
+    private static SynapException errorOfStep(SynapException error) {
+        return RequestEffects.ofThread().errorOfStep(error, "the change completes when all shard groups accept it");
     }
 
     private void completePending(Set<Bytes> names) throws IOException, InterruptedException {

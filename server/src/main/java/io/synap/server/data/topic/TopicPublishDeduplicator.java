@@ -11,6 +11,7 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.data.topic.TopicRpcs.FindPublishRequest;
@@ -201,7 +202,7 @@ public final class TopicPublishDeduplicator {
     /** Queries the groups until the coordinator has copied the partition count to all of them. */
     private static CompletionStage<FindPublishResponse> query(
             ScatterGather groups, long shards, FindPublishRequest request, int attempt) {
-        return groups.start(job -> job.query(TopicRpcs.FIND_PUBLISH, shards, request))
+        return groups.start(RequestEffects.NONE, job -> job.query(TopicRpcs.FIND_PUBLISH, shards, request))
                 .thenCompose(responses -> {
                     FindPublishResponse merged =
                             responses.stream().reduce(FindPublishResponse.NOTHING, FindPublishResponse::merge);

@@ -19,6 +19,7 @@ import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import io.synap.server.core.topology.SharedTopic;
 import java.util.List;
@@ -87,6 +88,7 @@ final class TopicRpcs {
 
     static final ShardGroupRpc<CreateTopicRequest, NoBody> CREATE = ShardGroupRpc.of(
                     "create topic",
+                    Effect.RESUMABLE_WRITE,
                     Idempotence.DEDUPLICATED,
                     fields(CreateTopicRequest.class, TOPIC, RpcAttempt.TRAILER),
                     NO_BODY)
@@ -94,6 +96,7 @@ final class TopicRpcs {
 
     static final ShardGroupRpc<DeleteTopicRequest, NoBody> DELETE = ShardGroupRpc.of(
                     "delete topic",
+                    Effect.RESUMABLE_WRITE,
                     Idempotence.DEDUPLICATED,
                     fields(DeleteTopicRequest.class, BYTES, INT64, BOOLEAN, RpcAttempt.TRAILER),
                     NO_BODY)
@@ -101,6 +104,7 @@ final class TopicRpcs {
 
     static final ShardGroupRpc<AlterTopicRequest, NoBody> ALTER = ShardGroupRpc.of(
                     "alter topic",
+                    Effect.RESUMABLE_WRITE,
                     Idempotence.DEDUPLICATED,
                     fields(
                             AlterTopicRequest.class,
@@ -114,6 +118,7 @@ final class TopicRpcs {
 
     static final ScatterRpc<FindPublishRequest, FindPublishResponse> FIND_PUBLISH = ScatterRpc.of(
                     "find topic publish",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(
                             FindPublishRequest.class,
@@ -126,6 +131,7 @@ final class TopicRpcs {
 
     static final ShardGroupRpc<NoBody, TopicCopiesResponse> LIST_COPIES = ShardGroupRpc.of(
                     "list shared topics",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     NO_BODY,
                     fields(TopicCopiesResponse.class, INT64, TOPIC.list(), INT64.untilEnd()))
@@ -134,6 +140,7 @@ final class TopicRpcs {
     /** A compare-and-set, which returns the resulting version of the copies. */
     static final ShardGroupRpc<UpdateCopiesRequest, Long> UPDATE_COPIES = ShardGroupRpc.of(
                     "update shared topics",
+                    Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     fields(UpdateCopiesRequest.class, INT64, TOPIC.list(), BYTES.list()),
                     INT64)
@@ -141,16 +148,18 @@ final class TopicRpcs {
 
     /** Returns whether the topic with this name exists. */
     static final ScatterRpc<Bytes, Boolean> FIND = ScatterRpc.of(
-                    "find topic", Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN)
+                    "find topic", Effect.NONE, Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN)
             .sinceLevel(FeatureLevel.SHARED_TOPICS);
 
     /** Validates a creation or an alteration before it begins. */
-    static final ScatterRpc<SharedTopic, NoBody> CHECK =
-            ScatterRpc.of("check topic", Idempotence.IDEMPOTENT, TOPIC, NO_BODY).sinceLevel(FeatureLevel.SHARED_TOPICS);
+    static final ScatterRpc<SharedTopic, NoBody> CHECK = ScatterRpc.of(
+                    "check topic", Effect.NONE, Idempotence.IDEMPOTENT, TOPIC, NO_BODY)
+            .sinceLevel(FeatureLevel.SHARED_TOPICS);
 
     /** Creates, alters or deletes the parts of topics, and returns the metadata of the topics that exist afterwards. */
     static final ScatterRpc<List<SharedTopic>, List<TopicState>> CHANGE_PARTS = ScatterRpc.of(
                     "change topic parts",
+                    Effect.WRITE,
                     Idempotence.IDEMPOTENT,
                     TOPIC.list(),
                     fields(TopicState.class, BYTES, INT32, INT64).untilEnd())
@@ -158,6 +167,7 @@ final class TopicRpcs {
 
     static final ScatterRpc<PartitionStatsRequest, List<PartitionStatsEntry>> PARTITION_STATS = ScatterRpc.of(
                     "read partition stats",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(PartitionStatsRequest.class, BYTES.list(), OMITTED_IF_FALSE),
                     request -> request.withHistory() ? STATS_WITH_HISTORY : STATS)

@@ -5,6 +5,7 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.List;
 
@@ -12,7 +13,11 @@ import java.util.List;
 final class AccessLogRpcs {
     /** Passes batches of request records, in the row format, to the group that runs the extensions. */
     static final ShardGroupRpc<List<Bytes>, NoBody> APPEND = ShardGroupRpc.of(
-                    "append access records", Idempotence.AT_MOST_ONCE, RpcCodec.BYTES.list(), RpcCodec.NO_BODY)
+                    "append access records",
+                    Effect.WRITE,
+                    Idempotence.AT_MOST_ONCE,
+                    RpcCodec.BYTES.list(),
+                    RpcCodec.NO_BODY)
             .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
 
     private AccessLogRpcs() {}

@@ -13,6 +13,7 @@ import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +33,8 @@ public record ExtensionCaller(
         CompletionEventPublisher.CompletionListener reports,
         AuditLog auditLog,
         ShardAccessor access,
+        RequestEffects effects,
+        boolean isOnMember,
         AtomicBoolean disconnected)
         implements ExtensionRequest.Caller {
     @Override
@@ -42,6 +45,16 @@ public record ExtensionCaller(
     @Override
     public boolean isDisconnected() {
         return disconnected.get();
+    }
+
+    @Override
+    public void markUnchanged() {
+        effects.reset();
+    }
+
+    @Override
+    public SynapException errorToReport(SynapException error) {
+        return effects.errorToReport(error, isOnMember);
     }
 
     @Override

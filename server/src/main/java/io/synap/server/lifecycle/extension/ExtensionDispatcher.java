@@ -23,6 +23,7 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import java.io.ByteArrayInputStream;
@@ -166,7 +167,7 @@ public final class ExtensionDispatcher {
         // A forwarded request is revoked when the cluster member that sent it has given up on it.
         BooleanSupplier isRevoked = call.revocationCheck();
         CompletableFuture<T> handled =
-                runInOrder(command, call, () -> host.execute(command, request, isRevoked, encode));
+                runInOrder(command, call, () -> host.execute(command, request, caller.effects(), isRevoked, encode));
         var _ = handled.whenComplete((_, _) -> heap.close());
         call.await(handled, result -> {
             if (command.writes()) {
@@ -234,6 +235,9 @@ public final class ExtensionDispatcher {
                 completionListener,
                 host.audit(),
                 access,
+                // What a read stores, such as a cached answer, is no reason not to retry it.
+                command.writes() ? call.effects() : RequestEffects.NONE,
+                host.isOnMember(),
                 new AtomicBoolean());
         if (project.isTextual() && !isPublic && command.domain() != PermissionDomain.ADMIN) {
             caller.require(command.permission(), project.textValue());

@@ -1,7 +1,6 @@
 package io.synap.server.lifecycle.extension;
 
 import io.synap.client.SynapClient;
-import io.synap.client.error.SynapClientException;
 import io.synap.engine.Shard;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.command.ExtensionReply;
@@ -36,6 +35,7 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.topology.CutoverGate;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.NativeByteString;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -215,6 +215,10 @@ public final class ExtensionHost implements AutoCloseable {
                 && node.engine().shard(EXTENSION_SHARD).isServed();
     }
 
+    boolean isOnMember() {
+        return node.leaderTracker() != null;
+    }
+
     /** Whether any room exists that shows that an extension is in use. */
     private boolean hasExtensionData() {
         return ExtensionRegistry.namesWith(ExtensionStorageFlag.ACTIVATES).stream()
@@ -311,10 +315,13 @@ public final class ExtensionHost implements AutoCloseable {
     <T> CompletableFuture<T> execute(
             CommandSpec command,
             ExtensionRequest request,
+            RequestEffects effects,
             BooleanSupplier isRevoked,
             Function<ExtensionReply, T> encode) {
         return pools.run(
-                command, request.projectOrTenantHeader(), () -> encode.apply(handle(command, request, isRevoked)));
+                command,
+                request.projectOrTenantHeader(),
+                () -> encode.apply(handle(command, request, effects, isRevoked)));
     }
 
     ExtensionHeapReservation newHeapReservation() {
@@ -349,7 +356,8 @@ public final class ExtensionHost implements AutoCloseable {
                 () -> analysis().analyses().readFinalStatus(id));
     }
 
-    private ExtensionReply handle(CommandSpec command, ExtensionRequest request, BooleanSupplier isRevoked)
+    private ExtensionReply handle(
+            CommandSpec command, ExtensionRequest request, RequestEffects effects, BooleanSupplier isRevoked)
             throws IOException {
         if (request.caller().isDisconnected()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client disconnected while the request was queued");
@@ -358,7 +366,7 @@ public final class ExtensionHost implements AutoCloseable {
             // An unauthenticated client must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }
-        boolean mayHaveWritten = false;
+
         try (CutoverGate.Permit _ = node.groups().cutoverGate().enter(EXTENSION_SHARD)) {
             // A request is revoked when the cluster member that forwarded it gives up. Starting the runtime can take
             // seconds, so that is checked afterwards.
@@ -370,15 +378,13 @@ public final class ExtensionHost implements AutoCloseable {
             if (!node.engine().shard(EXTENSION_SHARD).isServed()) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
             }
-            mayHaveWritten = command.writes();
-            return running.handler(command).handle(request);
+
+            // The handler's in-process calls record their writes in the thread's effects.
+            try (var _ = effects.bindToThread()) {
+                return running.handler(command).handle(request);
+            }
         } catch (SynapException e) {
-            throw StorageErrorMapper.mapMigrationError(e, mayHaveWritten);
-        } catch (SynapClientException e) {
-            SynapException error = StorageErrorMapper.of(e);
-            throw StorageErrorMapper.isMigrationError(error)
-                    ? StorageErrorMapper.mapMigrationError(error, mayHaveWritten)
-                    : e;
+            throw StorageErrorMapper.withoutRedirect(e);
         }
     }
 

@@ -114,12 +114,10 @@ final class ExtensionThreadPools {
 
         CompletableFuture<T> result = new CompletableFuture<>();
         boolean queued = pool.queue.offer(project, () -> {
-            boolean isRefused = closed;
             try {
-                result.complete(call(pool, project, handler, isRefused));
+                result.complete(call(pool, project, handler));
             } catch (Throwable failure) { // The result must complete even after an Error.
-                Throwable error = mapFailure(failure);
-                result.completeExceptionally(command.writes() && !isRefused ? mapShutdownDuringWrite(error) : error);
+                result.completeExceptionally(mapFailure(failure));
             }
         });
         if (!queued) {
@@ -153,9 +151,9 @@ final class ExtensionThreadPools {
     }
 
     /** Runs the handler, and frees its slot before the client gets the response. */
-    private <T> T call(Pool pool, String project, Callable<T> handler, boolean isRefused) throws Exception {
+    private <T> T call(Pool pool, String project, Callable<T> handler) throws Exception {
         try {
-            if (isRefused) {
+            if (closed) {
                 throw new SynapException(ErrorCode.SHUTTING_DOWN);
             }
             return handler.call();
@@ -184,15 +182,6 @@ final class ExtensionThreadPools {
                 new SynapException(ErrorCode.MALFORMED, "the body cannot be read: " + readFailure.getMessage());
             default -> failure;
         };
-    }
-
-    /** Replaces SHUTTING_DOWN, which clients retry as not executed, with an unknown outcome. */
-    private static Throwable mapShutdownDuringWrite(Throwable failure) {
-        return failure instanceof SynapException error && error.code() == ErrorCode.SHUTTING_DOWN
-                ? new SynapException(
-                        ErrorCode.DURABILITY_UNKNOWN,
-                        "the server has stopped during the request, which may have been executed")
-                : failure;
     }
 
     private static Throwable mapClientFailure(SynapClientException clientFailure) {

@@ -18,6 +18,7 @@ import io.synap.server.core.dispatch.SubscriberSession;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeProtoWriter;
@@ -75,6 +76,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     private boolean finished;
 
     EmbeddedCall(EmbeddedTransport transport, Call<?> call, JsonObjectReader payload) {
+        super(RequestEffects.ofNestedCall());
         this.transport = transport;
         this.call = call;
         this.payload = payload;
@@ -288,7 +290,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     @Override
-    protected void fail(ErrorCode code, String detail) {
+    protected void writeError(ErrorCode code, String detail) {
         reset();
         withdrawSubscription();
         markFailed(code);
@@ -369,8 +371,8 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         finished = true;
         closeLargeBody();
         withdrawSubscription();
-        // SHUTTING_DOWN would imply that the command did not run. It did, so report an unknown outcome instead.
-        failure = executed && reason.is(ErrorCode.SHUTTING_DOWN)
+        // SHUTTING_DOWN would imply that the command did not run. If it did, even in part, the outcome is unknown.
+        failure = (executed || effects().mayHaveChanged()) && reason.is(ErrorCode.SHUTTING_DOWN)
                 ? SynapClientException.of(ClientFault.CONNECTION_LOST)
                 : reason;
         clientDisconnected();

@@ -10,6 +10,7 @@ import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.socket.VertxInternals;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.transport.http.header.HeaderNames;
@@ -154,5 +155,10 @@ public abstract class HttpCommandCall implements CommandCall {
     public void respondAbsent(String message) {
         exchange.markMiss();
         out().nullValue();
+    }
+
+    @Override
+    public RequestEffects effects() {
+        return exchange.effects();
     }
 }

@@ -4,7 +4,6 @@ import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.LeaderForwardingPolicy;
@@ -16,7 +15,6 @@ import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.value.JsonObjectReader;
@@ -144,11 +142,6 @@ record HttpMemberRouting(DataNode node) {
     static boolean mayRetry(@Nullable CommandSpec command, boolean isNumbered) {
         return LeaderForwardingPolicy.mayRetry(
                 Transport.HTTP, command, isNumbered ? Attempt.NUMBERED : Attempt.PLAIN, /* retries= */ 0);
-    }
-
-    /** Returns whether this error would wrongly imply that the first attempt of a retried write was not executed. */
-    static boolean hidesFirstAttempt(HttpServerExchange exchange, ErrorCode code) {
-        return PendingReply.precedesDeduplication(code) && exchange.isRetriedByMember();
     }
 
     /**

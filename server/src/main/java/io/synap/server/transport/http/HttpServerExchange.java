@@ -17,6 +17,7 @@ import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
@@ -125,6 +126,7 @@ public final class HttpServerExchange extends PendingReply {
             HttpServerRequest request,
             HttpConnectionState connection,
             JsonResultEncoder out) {
+        super(new RequestEffects());
         this.dispatcher = dispatcher;
         this.request = request;
         this.path = HttpRouter.normalizePath(request.path());
@@ -530,13 +532,7 @@ public final class HttpServerExchange extends PendingReply {
 
     /** Replaces the response with an error, in the format of the command envelope or of the route. */
     @Override
-    protected void fail(ErrorCode code, String detail) {
-        // This retry failed before deduplication, so the first attempt may have been executed. LEADER_LOST reports that
-        // the outcome is unknown.
-        if (HttpMemberRouting.hidesFirstAttempt(this, code)) {
-            fail(ErrorCode.LEADER_LOST, ErrorCode.LEADER_LOST.message());
-            return;
-        }
+    protected void writeError(ErrorCode code, String detail) {
         reset();
         // The metrics count a missing key as a miss, not as a failure.
         if (envelopeId == null && code == ErrorCode.KEY_NOT_FOUND) {
@@ -549,6 +545,11 @@ public final class HttpServerExchange extends PendingReply {
             return;
         }
         ProblemDetailsWriter.write(this, code, detail);
+    }
+
+    @Override
+    protected boolean isResentWrite() {
+        return isRetriedByMember();
     }
 
     /** Returns whether a member is retrying this deduplicated write after losing the response. */

@@ -136,6 +136,8 @@ public final class BlockingCommand {
 
     private void suspend(long timeoutMillis) {
         SuspendedCommand suspended = connection.suspend();
+        // A command that waits has consumed nothing, although an attempt may have created its consumer.
+        connection.client().effects().reset();
         suspended.awaitedResources = awaitedResources;
         suspended.request = request;
         suspended.onEnd(waiter::cancel);
@@ -153,9 +155,6 @@ public final class BlockingCommand {
         } catch (ShardBusyException e) {
             reply.rewind();
             reply.nullArray();
-        } catch (SynapException e) {
-            reply.rewind();
-            reply.error(e);
         }
     }
 
@@ -185,6 +184,9 @@ public final class BlockingCommand {
             return false;
         }
         boolean replied = connection.tryReply(suspended, 0, attempt);
+        if (!replied) {
+            connection.client().effects().reset();
+        }
         connection.releaseOvercommitPermits();
         return replied;
     }

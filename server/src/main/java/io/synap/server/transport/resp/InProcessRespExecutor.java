@@ -48,6 +48,7 @@ final class InProcessRespExecutor implements RedisCommandBridge {
                 client.clientId(), client.authState().host() + ":0", "", loop.batchTimeMillis(), client.identity());
         state.setResp3(connection.resp3());
         state.selectDatabase(connection.database());
+        state.setEffects(loop.access().effects());
         return new InProcessRespCall(this, loop, state, arguments, replyReservation).start();
     }
 

@@ -340,11 +340,12 @@ public final class MultiExecTransaction {
     static void discardAndReplyWithError(RespClientState client, RespReplyEncoder reply, SynapException reason) {
         client.endTransaction();
         ErrorCode code = reason.code();
-        // Cluster and server errors keep their own prefix. All other errors become EXECABORT.
+        // Cluster errors, server errors and unknown outcomes keep their prefix. All other errors become EXECABORT.
         if (code == ErrorCode.MOVED
                 || code == ErrorCode.CROSS_SLOT
                 || code == ErrorCode.SHARD_MOVING
                 || code == ErrorCode.NO_LEADER
+                || code.kind() == ErrorCode.Kind.INDETERMINATE
                 || code == ErrorCode.STORAGE_FAILED
                 || code == ErrorCode.INTERNAL) {
             reply.error(reason);

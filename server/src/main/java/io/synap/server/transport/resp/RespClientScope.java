@@ -2,11 +2,12 @@ package io.synap.server.transport.resp;
 
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.topology.RequestEffects;
 
 /**
  * Binds the {@link ShardAccessor} of an event loop to one client for the duration of a {@code try} block. It selects
- * the client's database and sets the permissions that decide which rooms are visible as keys. Scopes can be nested.
- * Confined to that event loop, which reuses the instance.
+ * the client's database, binds its {@link RequestEffects}, and sets the permissions that decide which rooms are visible as
+ * keys. Scopes can be nested. Confined to that event loop, which reuses the instance.
  *
  * <p>Commands of the other transports can share the accessor. Outside a scope it therefore uses database 0, and no room
  * is visible as a key.
@@ -15,6 +16,9 @@ public final class RespClientScope implements AutoCloseable {
     private final ShardAccessor access;
     private int depth;
 
+    /** The binding outside the outermost scope, which a request of another transport may have made. */
+    private RequestEffects outerEffects = RequestEffects.NONE;
+
     RespClientScope(ShardAccessor access) {
         this.access = access;
     }
@@ -22,7 +26,10 @@ public final class RespClientScope implements AutoCloseable {
     /** Enters the scope of a client. The result must be the resource of a {@code try} statement. */
     public RespClientScope enter(RespClientState client) {
         select(client);
-        depth++;
+        if (depth++ == 0) {
+            outerEffects = access.effects();
+        }
+        access.bindEffects(client.effects());
         return this;
     }
 
@@ -47,6 +54,7 @@ public final class RespClientScope implements AutoCloseable {
     public void close() {
         if (--depth == 0) {
             access.selectDatabase(0);
+            access.bindEffects(outerEffects);
             access.rooms().setPermissions(EffectivePermissions.NONE);
         }
     }

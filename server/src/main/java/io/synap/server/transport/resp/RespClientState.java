@@ -6,6 +6,7 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ public final class RespClientState implements AccessControl.Client {
     private String lastCommand = NO_COMMAND;
     private boolean resp3;
     private int database;
+    private RequestEffects effects = new RequestEffects();
     private final ConnectionAuthState authState;
     private ReplyMode replyMode = ReplyMode.ON;
     private List<String> credentials = List.of();
@@ -122,6 +124,16 @@ public final class RespClientState implements AccessControl.Client {
     @Override
     public long clientId() {
         return id;
+    }
+
+    /** Whether the current command may have changed data. A connection reuses the object for all its commands. */
+    RequestEffects effects() {
+        return effects;
+    }
+
+    /** Makes the client's writes count for the request of another transport. */
+    void setEffects(RequestEffects requestEffects) {
+        effects = requestEffects;
     }
 
     @Override

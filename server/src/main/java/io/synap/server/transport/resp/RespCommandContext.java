@@ -501,6 +501,10 @@ public final class RespCommandContext {
         if (error == null) {
             return false;
         }
+        if (error.retryIsSafe() && !atomic && access.effects().mayHaveChanged()) {
+            // An earlier step has written, so the exit of the request must choose the code.
+            throw new SynapException(error);
+        }
         reply.error(error);
         return true;
     }

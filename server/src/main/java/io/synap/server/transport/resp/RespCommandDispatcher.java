@@ -83,6 +83,9 @@ final class RespCommandDispatcher {
         // slices.
         var _ = call.takeProgress();
         access.beginCommand();
+        if (connection.progress() == null) {
+            connection.client().effects().reset();
+        }
         try {
             if (command == null) {
                 connection.client().setLastCommand(RespClientState.NO_COMMAND);
@@ -161,7 +164,8 @@ final class RespCommandDispatcher {
     /** Replies with an error. A transaction fails if one of its commands is refused. */
     private void replyErrorAndFailTransaction(
             RespClientState client, @Nullable RespCommandEntry command, SynapException reason) {
-        SynapException error = reason.code() == ErrorCode.CROSS_SLOT ? CrossSlotCheck.crossSlotError() : reason;
+        SynapException error =
+                reason.code() == ErrorCode.CROSS_SLOT ? CrossSlotCheck.crossSlotError() : errorToReport(client, reason);
         MultiExecTransaction transaction = client.transaction();
         if (command != null && command.isExec()) {
             MultiExecTransaction.discardAndReplyWithError(client, reply, error);
@@ -171,6 +175,11 @@ final class RespCommandDispatcher {
             transaction.markFailedAndRelease();
         }
         reply.error(error);
+    }
+
+    /** Returns the error for a client's current command, which does not say "not executed" after a change. */
+    SynapException errorToReport(RespClientState client, SynapException error) {
+        return client.effects().errorToReport(error, node.leaderTracker() != null);
     }
 
     /** Replies to malformed input with an error, and closes the connection. */
@@ -224,7 +233,7 @@ final class RespCommandDispatcher {
      */
     private void rerouteOrClose(RespConnection connection, ErrorCode refusal) {
         SlicedCommandProgress progress = connection.progress();
-        boolean hasSideEffects = access.hasChanged()
+        boolean hasSideEffects = connection.client().effects().mayHaveChanged()
                 || (progress != null && !progress.isRetryable())
                 || connection.client().hasLocalState();
         releaseSliceState(connection);

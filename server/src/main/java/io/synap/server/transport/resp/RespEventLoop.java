@@ -410,7 +410,7 @@ public final class RespEventLoop {
                 throw e;
             } catch (SynapException e) {
                 reply.rewind();
-                reply.error(e);
+                reply.error(dispatcher.errorToReport(connection.client(), e));
                 replied = true;
             } finally {
                 reply.disableLimit();

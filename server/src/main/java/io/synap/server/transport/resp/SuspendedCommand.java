@@ -123,8 +123,13 @@ public final class SuspendedCommand {
             SynapException error = cause instanceof SynapException synapException
                     ? synapException
                     : new SynapException(ErrorCode.INTERNAL);
-            completeFromAnyThread(
-                    cause == null ? reply -> replyWriter.accept(reply, result) : reply -> reply.error(error));
+            completeFromAnyThread(reply -> {
+                if (cause != null) {
+                    // The caller's transport turns this into the error reply.
+                    throw error;
+                }
+                replyWriter.accept(reply, result);
+            });
         });
     }
 

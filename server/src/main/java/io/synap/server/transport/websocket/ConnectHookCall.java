@@ -47,7 +47,7 @@ final class ConnectHookCall extends WebSocketCall {
     }
 
     @Override
-    protected void fail(ErrorCode code, String detail) {
+    protected void writeError(ErrorCode code, String detail) {
         refusal = new SynapException(code, detail);
     }
 

@@ -7,7 +7,6 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
-import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
 import java.util.HashMap;
@@ -251,14 +250,6 @@ final class ConnectionFailover {
         connection.close(CloseCode.of(ErrorCode.NO_LEADER), "this member reaches no leader; connect to another one");
     }
 
-    /**
-     * Returns whether an earlier attempt may have changed data: the call has an idempotency sequence number, can block
-     * for a delivery, or writes.
-     */
-    private static boolean mayHaveEffects(WebSocketCommandCall call) {
-        return call.hasSequenceNumber() || call.mayWait() || ForwardedRequest.writes(call);
-    }
-
     /** Handles an error that a failover has caused. Returns false if the caller must send the error as the reply. */
     boolean handleFailoverError(WebSocketCommandCall call, ErrorCode code) {
         boolean isInterrupted = connection.endpoint().isCausedByLeaderChange(code);
@@ -268,18 +259,16 @@ final class ConnectionFailover {
             connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
             return true;
         }
-        // If a retry fails before deduplication, its first attempt may still have been executed. The client must then
-        // get LEADER_LOST (outcome unknown) instead of that error.
-        boolean isOutcomeUnknown = isInterrupted
-                || code == ErrorCode.LEADER_LOST
-                || (call.isFailoverRetry() && mayHaveEffects(call) && PendingReply.precedesDeduplication(code));
+        boolean isOutcomeUnknown = isInterrupted || code == ErrorCode.LEADER_LOST;
         if (!isOutcomeUnknown
                 || call.isResubscription()
                 || !connection.endpoint().servesOwnClients()) {
             return false;
         }
         ForwardedRequestHeader forwardingHeader = call.forwardingHeader();
-        call.fail(ErrorCode.LEADER_LOST, ErrorCode.LEADER_LOST.message());
+        if (code != ErrorCode.LEADER_LOST) {
+            call.fail(ErrorCode.LEADER_LOST, ErrorCode.LEADER_LOST.message());
+        }
         ForwardingLinkServer link = connection.pipeline().linkServer();
         if (link != null && forwardingHeader != null) {
             if (link.survivesFailover()) {

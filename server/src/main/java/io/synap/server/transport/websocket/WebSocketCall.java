@@ -10,6 +10,7 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.BufferedResultEncoder;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -25,6 +26,7 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     private boolean waitsLocally;
 
     WebSocketCall(WebSocketConnection connection) {
+        super(new RequestEffects());
         this.connection = connection;
         this.out = connection.endpoint().replyEncoder(connection.codec());
     }

@@ -475,8 +475,17 @@ final class WebSocketCommandCall extends WebSocketCall {
         return id != null && RequestIdGenerator.isValid(id) ? id : "";
     }
 
+    /** A call may change data if it has a sequence number, can block for a delivery, or writes. */
     @Override
-    protected void fail(ErrorCode code, String detail) {
+    protected boolean isResentWrite() {
+        return isFailoverRetry()
+                && !isResubscription()
+                && connection.endpoint().servesOwnClients()
+                && (hasSequenceNumber() || mayWait() || ForwardedRequest.writes(this));
+    }
+
+    @Override
+    protected void writeError(ErrorCode code, String detail) {
         reset();
         withdrawSubscription();
         markFailed(code);

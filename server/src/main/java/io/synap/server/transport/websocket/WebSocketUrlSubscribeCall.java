@@ -242,7 +242,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     }
 
     @Override
-    protected void fail(ErrorCode code, String detail) {
+    protected void writeError(ErrorCode code, String detail) {
         reset();
         markFailed(code);
         refusal = new SynapException(code, detail);

@@ -21,7 +21,9 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.testkit.JsonWebSocketClient;
@@ -535,8 +537,10 @@ class ClusterWideCommandsTest {
     @Test
     void rpcWithUnknownOutcomeIsRetriedOnlyIfItsDeclarationAllowsIt() throws Exception {
         var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
-        var idempotent = ShardGroupRpc.of("flaky", Idempotence.IDEMPOTENT, RpcCodec.NO_BODY, RpcCodec.INT32);
-        var atMostOnce = ShardGroupRpc.of("flaky", Idempotence.AT_MOST_ONCE, RpcCodec.NO_BODY, RpcCodec.INT32);
+        var idempotent =
+                ShardGroupRpc.of("flaky", Effect.NONE, Idempotence.IDEMPOTENT, RpcCodec.NO_BODY, RpcCodec.INT32);
+        var atMostOnce =
+                ShardGroupRpc.of("flaky", Effect.WRITE, Idempotence.AT_MOST_ONCE, RpcCodec.NO_BODY, RpcCodec.INT32);
         AtomicInteger attempts = new AtomicInteger();
         client.registerHandler(idempotent, _ -> {
             if (attempts.incrementAndGet() % 2 == 1) {
@@ -556,8 +560,8 @@ class ClusterWideCommandsTest {
     @Test
     void unansweredWriteNeverEndsWithAnErrorThatPromisesNoChange() {
         var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
-        var write = ShardGroupRpc.of("lost", Idempotence.DEDUPLICATED, RpcCodec.INT32, RpcCodec.NO_BODY);
-        var read = ShardGroupRpc.of("lost", Idempotence.IDEMPOTENT, RpcCodec.INT32, RpcCodec.NO_BODY);
+        var write = ShardGroupRpc.of("lost", Effect.WRITE, Idempotence.DEDUPLICATED, RpcCodec.INT32, RpcCodec.NO_BODY);
+        var read = ShardGroupRpc.of("lost", Effect.NONE, Idempotence.IDEMPOTENT, RpcCodec.INT32, RpcCodec.NO_BODY);
         client.registerHandler(write, attempt -> {
             if (attempt == 0) {
                 throw new IOException("the response is lost");
@@ -621,7 +625,7 @@ class ClusterWideCommandsTest {
                         throw new SynapException(ErrorCode.SHARD_MOVING);
                     });
         }
-        var secondStep = rpc.startWithTimeout(2000, shards -> {
+        var secondStep = rpc.startWithTimeout(2000, RequestEffects.NONE, shards -> {
             for (int step = 1; step <= 2; step++) {
                 attempts.set(0);
                 assertThatThrownBy(() -> shards.query(RawRpc.scattered("moving"), 1, Bytes.EMPTY))

@@ -5,6 +5,7 @@ import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.rpc.ShardGroupRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.io.IOException;
 
@@ -13,11 +14,13 @@ final class RawRpc {
     private RawRpc() {}
 
     static ShardGroupRpc<Bytes, Bytes> named(String name) {
-        return ShardGroupRpc.of(name, Idempotence.IDEMPOTENT, RpcCodec.REMAINING_BYTES, RpcCodec.REMAINING_BYTES);
+        return ShardGroupRpc.of(
+                name, Effect.NONE, Idempotence.IDEMPOTENT, RpcCodec.REMAINING_BYTES, RpcCodec.REMAINING_BYTES);
     }
 
     static ScatterRpc<Bytes, Bytes> scattered(String name) {
-        return ScatterRpc.of(name, Idempotence.IDEMPOTENT, RpcCodec.REMAINING_BYTES, RpcCodec.REMAINING_BYTES);
+        return ScatterRpc.of(
+                name, Effect.NONE, Idempotence.IDEMPOTENT, RpcCodec.REMAINING_BYTES, RpcCodec.REMAINING_BYTES);
     }
 
     static Bytes body(InterestReceiver.Content content) throws IOException {

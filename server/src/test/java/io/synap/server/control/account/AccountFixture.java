@@ -11,6 +11,7 @@ import io.synap.server.control.account.AccountWriter.NewKey;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.core.topology.RequestEffects;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
@@ -27,7 +28,7 @@ public final class AccountFixture implements AutoCloseable {
     static final String SECRET = "a secret that the application knows too";
     public static final String PASSWORD = "correct horse";
     static final String HOME = "127.0.0.1";
-    public static final Author TEST = new Author("test", HOME, ClientIdentity.SERVER);
+    public static final Author TEST = new Author("test", HOME, ClientIdentity.SERVER, RequestEffects.NONE);
     static final long TOKEN_SECONDS_MAX = 3600;
 
     public final SteppedClock clock = new SteppedClock();

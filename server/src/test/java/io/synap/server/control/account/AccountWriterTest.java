@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.control.account.AccountWriter.Author;
 import io.synap.server.control.account.AccountWriter.NewKey;
+import io.synap.server.core.topology.RequestEffects;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,7 +25,7 @@ final class AccountWriterTest {
     void demotedAdministratorCanManageOnlyOwnApiKeys() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("eve", UserRole.ADMIN);
-            Author eve = Author.of(lab.login("eve"), HOME);
+            Author eve = Author.of(lab.login("eve"), HOME, RequestEffects.NONE);
             await(lab.accountWriter.putRole(eve, "unused", List.of()));
             ApiKey ofRoot =
                     await(lab.accountWriter.createKey(eve, keyOf("root"))).key();
@@ -51,7 +52,7 @@ final class AccountWriterTest {
     @Test
     void sessionOpenedBeforeAPasswordResetCannotCreateAnApiKey() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            Author before = Author.of(lab.login("root"), HOME);
+            Author before = Author.of(lab.login("root"), HOME, RequestEffects.NONE);
             await(lab.accountWriter.setPassword(TEST, "root", "the reset horse"));
 
             assertThat(errorOf(() -> await(lab.accountWriter.createKey(before, keyOf("root")))))
@@ -62,7 +63,7 @@ final class AccountWriterTest {
     @Test
     void onlyOneOfTwoConcurrentAnonymousRequestsCanCreateTheFirstAdministrator() {
         try (AccountFixture lab = AccountFixture.open()) {
-            Author guest = Author.of(lab.accounts.guest(), HOME);
+            Author guest = Author.of(lab.accounts.guest(), HOME, RequestEffects.NONE);
             CompletableFuture<Void> queued = new CompletableFuture<>();
             var _ = lab.accounts.passwordVerifier().run(queued::join);
             CompletionStage<User> first = lab.accountWriter.createUser(guest, "root", PASSWORD, ADMIN, List.of());

@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -86,4 +87,9 @@ public final class FakeCommandCall implements CommandCall {
 
     @Override
     public void respondAbsent(String message) {}
+
+    @Override
+    public RequestEffects effects() {
+        return RequestEffects.NONE;
+    }
 }

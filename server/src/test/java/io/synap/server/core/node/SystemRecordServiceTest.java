@@ -19,6 +19,7 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.data.feed.BlockingFsyncFileStore;
 import io.synap.server.data.script.FunctionLibraryStore;
 import java.io.Closeable;
@@ -97,7 +98,7 @@ final class SystemRecordServiceTest {
                 }
             });
 
-            assertThat(libraries.enqueueChange(0, _ -> {})).succeedsWithin(20, TimeUnit.SECONDS);
+            assertThat(libraries.enqueueChange(RequestEffects.NONE, 0, _ -> {})).succeedsWithin(20, TimeUnit.SECONDS);
             assertThat(server.records().get("functions/1/0")).isNotNull();
         }
     }

@@ -45,7 +45,7 @@ class ExtensionThreadPoolsTest {
     }
 
     @Test
-    void shutdownGivesAnUnknownOutcomeOnlyToWritesThatHaveStarted() {
+    void interruptedAndRefusedHandlersFailWithShuttingDown() {
         CommandSpec write = ExtensionDescriptorFactory.newGroup().write("logs.write", "");
         ExtensionThreadPools pools = new ExtensionThreadPools(1, 0);
         Callable<String> interrupted = () -> {
@@ -57,7 +57,7 @@ class ExtensionThreadPoolsTest {
         Eventually.until(() -> started.isDone());
         CompletableFuture<String> refused = pools.run(write, "shop", interrupted);
 
-        assertThat(started.exceptionNow()).hasMessageContaining("may have been executed");
+        assertThat(started.exceptionNow()).hasMessage(ErrorCode.SHUTTING_DOWN.message());
         assertThat(refused.exceptionNow()).hasMessage(ErrorCode.SHUTTING_DOWN.message());
     }
 

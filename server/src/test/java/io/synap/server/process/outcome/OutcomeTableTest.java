@@ -85,6 +85,14 @@ final class OutcomeTableTest {
     }
 
     @Test
+    void noErrorPromisesThatNothingWasExecutedAfterAChange() {
+        assertThat(table.split("\n\n", -1))
+                .as("target/outcome-trials.log has each trial")
+                .filteredOn(block -> block.contains(OutcomeTable.VIOLATION))
+                .isEmpty();
+    }
+
+    @Test
     void everyWritingCommandHasARowOrAReason() {
         Set<String> rows = table.lines()
                 .filter(line -> line.startsWith(OutcomeTable.INDENT))

@@ -102,7 +102,7 @@ public final class LogLineIngestCommands {
 
     /** Maps every server error to 503, because several clients retry only after 429 and 503. */
     private static ExtensionReply refuse(IngestProtocol protocol, ExtensionRequest request, SynapException cause) {
-        SynapException error = StorageErrorMapper.mapMigrationError(cause, /* mayHaveWritten= */ true);
+        SynapException error = request.caller().errorToReport(StorageErrorMapper.withoutRedirect(cause));
         ErrorCode code = error.code();
         int status = code.httpStatus() >= 500 ? 503 : code.httpStatus();
         ExtensionReply.Bytes refusal =
@@ -119,6 +119,7 @@ public final class LogLineIngestCommands {
         String id = request.projectOrTenantHeader().isEmpty() ? DEFAULT_PROJECT : request.projectOrTenantHeader();
         request.caller().require(Permission.WRITE, id);
         store.ensureProject(id, request.caller().hasPermission(Permission.CONFIGURE, id));
+        request.caller().markUnchanged();
         return id;
     }
 

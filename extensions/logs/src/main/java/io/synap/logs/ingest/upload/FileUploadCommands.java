@@ -115,11 +115,11 @@ public final class FileUploadCommands {
                     .forEach(other -> json.withArrayProperty("others").add(other.toJson()));
             return ExtensionReply.of(timedOut ? HTTP_ACCEPTED : DEFAULT_STATUS, json);
         } catch (SynapException e) {
-            throw toPartialUploadError(e, uploads);
+            throw toPartialUploadError(request, e, uploads);
         } catch (SynapClientException e) {
-            throw toPartialUploadError(StorageErrorMapper.of(e), uploads);
+            throw toPartialUploadError(request, StorageErrorMapper.of(e), uploads);
         } catch (IOException e) {
-            throw toPartialUploadError(toReadError(e), uploads);
+            throw toPartialUploadError(request, toReadError(e), uploads);
         }
     }
 
@@ -146,17 +146,21 @@ public final class FileUploadCommands {
      * Adds the stored line counts to an error and makes it non-retryable, because a client retry would duplicate those
      * lines.
      */
-    private static SynapException toPartialUploadError(SynapException error, List<LogFileUpload> uploads) {
+    private static SynapException toPartialUploadError(
+            ExtensionRequest request, SynapException error, List<LogFileUpload> uploads) {
         String storedCounts = uploads.stream()
                 .filter(upload -> upload.lines() > 0)
                 .map(upload -> Plural.of(upload.lines(), "line is", "lines are") + " kept as "
                         + upload.file().id())
                 .collect(Collectors.joining(", "));
-        return storedCounts.isEmpty()
-                ? error
-                : new SynapException(
-                        error.code().retryIsSafe() ? ErrorCode.UPLOAD_INCOMPLETE : error.code(),
-                        error.getMessage() + " (" + storedCounts + ")");
+        if (storedCounts.isEmpty()) {
+            // The entry of a file without lines only records the attempt.
+            request.caller().markUnchanged();
+            return error;
+        }
+        return new SynapException(
+                error.code().retryIsSafe() ? ErrorCode.UPLOAD_INCOMPLETE : error.code(),
+                error.getMessage() + " (" + storedCounts + ")");
     }
 
     private static SynapException toReadError(IOException cause) {

@@ -8,6 +8,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
@@ -100,5 +101,11 @@ record TransactionStepCall(
     @Override
     public void respondAbsent(String message) {
         out.nullValue();
+    }
+
+    /** A step cannot leave its event loop, whose accessor records its writes. */
+    @Override
+    public RequestEffects effects() {
+        return RequestEffects.NONE;
     }
 }

@@ -11,6 +11,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.HistoryMissException;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.NativeByteString;
@@ -116,7 +117,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
     void respond(CommandCall call) {
         ShardGroupTopology groups = adapter.access().groups();
         if (!groups.servesAll()) {
-            call.await(groups.scatterGather().start(this::gather), events -> {
+            call.await(groups.scatterGather().start(RequestEffects.NONE, this::gather), events -> {
                 ResultEncoder out = ListPagination.begin(call);
                 events.forEach(event -> out.verbatim(event.json().toArray()));
                 end(out);

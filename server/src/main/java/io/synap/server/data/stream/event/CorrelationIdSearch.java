@@ -11,6 +11,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.HistoryMissException;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -71,7 +72,9 @@ public final class CorrelationIdSearch {
         Page page = new Page(call.accessFilter(), correlation, cursor, limit, 0, HashSlots.SHARDS - 1, null);
         ShardGroupTopology groups = adapter.access().groups();
         if (!groups.servesAll() && ScatterGatherEventSearch.isAvailable(groups)) {
-            call.await(groups.scatterGather().start(page::gather), filled -> filled.end(ListPagination.begin(call)));
+            call.await(
+                    groups.scatterGather().start(RequestEffects.NONE, page::gather),
+                    filled -> filled.end(ListPagination.begin(call)));
         } else {
             respond(call, page);
         }

@@ -11,6 +11,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.List;
 
@@ -36,6 +37,7 @@ final class EventSearchRpcs {
 
     static final ScatterRpc<SearchRequest, SearchResult> SEARCH = ScatterRpc.of(
                     "search events",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(SearchRequest.class, STRING, INT32, CURSOR, INT32),
                     fields(

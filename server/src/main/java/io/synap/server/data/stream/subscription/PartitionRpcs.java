@@ -13,6 +13,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;
+import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import io.synap.server.data.stream.subscription.RemotePartitionReader.Failed;
 import io.synap.server.data.stream.subscription.RemotePartitionReader.Fetch;
@@ -41,6 +42,7 @@ final class PartitionRpcs {
 
     static final ScatterRpc<List<Read>, List<PartitionResult>> READ = ScatterRpc.of(
                     "read partitions",
+                    Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     RpcCodec.of(PartitionRpcs::writeRequest, PartitionRpcs::readRequest)
                             .untilEnd(),

@@ -7,6 +7,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.subscription.RemotePartitionReader.Read;
@@ -110,7 +111,8 @@ final class RemotePartitionPoller {
         List<Read> request = List.copyOf(reads.keySet());
         CompletionStage<Map<Read, Result>> response;
         try {
-            response = topology.scatterGather().start(group, shards -> RemotePartitionReader.call(shards, request));
+            response = topology.scatterGather()
+                    .start(group, RequestEffects.NONE, shards -> RemotePartitionReader.call(shards, request));
         } catch (SynapException e) {
             response = CompletableFuture.failedFuture(e);
         }

@@ -2,8 +2,6 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.control.account.AccountWriter;
 import io.synap.server.control.account.AccountWriter.Author;
@@ -25,7 +23,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -276,7 +273,8 @@ final class RespAclCommands {
     private static Author author(RespCommandContext call) {
         return Author.of(
                 call.connection().client().identity(),
-                call.connection().client().authState().host());
+                call.connection().client().authState().host(),
+                call.access().effects());
     }
 
     private void removeUsers(RespCommandContext call) {
@@ -301,16 +299,6 @@ final class RespAclCommands {
             RespCommandContext call, CompletionStage<T> change, BiConsumer<RespReplyEncoder, T> replyWriter) {
         SuspendedCommand suspension = call.connection().suspend();
         call.connection().blockReasons().add(RespBlockReasons.CHANGING_ACCOUNTS);
-        change.whenComplete((result, failure) -> suspension.completeFromAnyThread(reply -> {
-            if (failure == null) {
-                replyWriter.accept(reply, result);
-            } else {
-                Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-                reply.error(
-                        cause instanceof SynapException synapException
-                                ? synapException
-                                : new SynapException(ErrorCode.INTERNAL));
-            }
-        }));
+        suspension.completeAfter(change, replyWriter);
     }
 }

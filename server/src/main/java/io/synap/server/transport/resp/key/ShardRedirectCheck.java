@@ -57,7 +57,7 @@ public final class ShardRedirectCheck {
         if (isSliced
                 || (!command.isPlainRead()
                         && RespKeyArguments.keys(keys, arguments, 0).size() > 1)) {
-            // The command may already have changed some of its keys.
+            // The command may already have changed some of its keys. If so, the dispatcher reports an unknown outcome.
             throw new SynapException(ErrorCode.SHARD_MOVING);
         }
         SynapException refusal = access.forwardingRefusal(notServed.shard());
