@@ -10,6 +10,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -124,6 +125,13 @@ public final class ClusterScheduler implements AutoCloseable {
             }
         });
         return result;
+    }
+
+    /** Returns an executor that runs each action after a delay, or at once when the scheduler is closed. */
+    public Executor delayedExecutor(String name, Duration delay) {
+        return action -> {
+            var _ = submit(name, () -> trySleep(delay)).whenComplete((_, _) -> action.run());
+        };
     }
 
     /** Starts a task that runs actions in submission order. */

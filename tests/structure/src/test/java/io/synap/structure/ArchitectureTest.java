@@ -99,7 +99,30 @@ final class ArchitectureTest {
             Map.entry("ReplicationThread", "it is on the data path, and parks for the delay that each step returns"),
             Map.entry("ReplicaDataQuarantine", "it runs after a failed recovery, when no node exists"),
             Map.entry("SignedGrid", "the grid starts before the node and its scheduler exist"),
-            Map.entry("SeedDiscovery", "Hazelcast calls it as a part of the grid"));
+            Map.entry("SeedDiscovery", "Hazelcast calls it as a part of the grid"),
+            Map.entry("RoomAuditLog", "its thread writes the last events during a shutdown"),
+            Map.entry("CompletionEventPublisher", "its thread writes the last events during a shutdown"),
+            Map.entry("ChangeFeed", "its thread tails the log, also on a single server"),
+            Map.entry("ExtensionHost", "its thread stops the extensions during a shutdown"),
+            Map.entry("PubSubShardGroupOutbox", "it compares the timestamps that publishers take without a node"),
+            Map.entry("RemotePartitionReader", "its timer only releases cached events"),
+            Map.entry("RemoteCommandServer", "the in-process client expects a deadline on the system clock"),
+            Map.entry("PendingReply", "it times a request on the clock of its event loop"),
+            Map.entry("RespClusterRoute", "it times a request on the clock of its event loop"),
+            Map.entry("HttpVerticle", "it times connections on the clock of its event loop"),
+            Map.entry("HttpAccessLogWriter", "its thread writes the last records during a shutdown"),
+            Map.entry("RoomWiring", "it only passes the system clock to another class"),
+            Map.entry("WebSocketCommandCall", "it times a request on the clock of its event loop"),
+            Map.entry("WebSocketEndpoint", "it times connections on the clock of its event loop"));
+
+    /** The features that choose an unknown outcome themselves, each with its reason. */
+    private static final Map<String, String> OUTCOME_EXCEPTIONS = Map.of(
+            "KeyspaceScatterGather", "a flush that arrives too late may follow an attempt that was in time",
+            "TopicPartExecutor",
+                    "the coordinator must restart a change whose copy is outdated, instead of retrying the RPC");
+
+    private static final Set<String> CLUSTER_CONNECTIONS =
+            Set.of("ShardGroupRpc", "ScatterRpc", "ScatterGather", "ShardGroupRpcClient", "MemberLink", "MemberLinks");
 
     @Test
     void architectureChecksCoverTheClassesOfEveryModule() {
@@ -332,13 +355,49 @@ final class ArchitectureTest {
     void clusterCodeTakesThreadsSleepsAndClocksFromTheScheduler() {
         Stream<String> bypassing = CLASSES.stream()
                 .filter(resideInAnyPackage(
-                        packageOf("server.cluster"), packageOf("server.core.topology"), packageOf("replication.raft")))
+                                packageOf("server.cluster"),
+                                packageOf("server.core.topology"),
+                                packageOf("replication.raft"))
+                        .or(describe("use shard group RPCs or member links", ArchitectureTest::talksToOtherNodes)))
                 .filter(type -> type.getAccessesFromSelf().stream().anyMatch(ArchitectureTest::bypassesScheduler))
                 .map(ArchitectureTest::topLevelName)
                 .distinct();
         assertThat(bypassing)
                 .as("classes that bypass ClusterScheduler")
                 .containsExactlyInAnyOrderElementsOf(SCHEDULER_EXCEPTIONS.keySet());
+    }
+
+    private static boolean talksToOtherNodes(JavaClass type) {
+        return type.getDirectDependenciesFromSelf().stream()
+                        .anyMatch(dependency -> CLUSTER_CONNECTIONS.contains(
+                                dependency.getTargetClass().getSimpleName()))
+                || type.getEnclosingClass()
+                        .filter(ArchitectureTest::talksToOtherNodes)
+                        .isPresent();
+    }
+
+    /** A feature throws the error that it met, and {@code RequestEffects} decides what the client is told. */
+    @Test
+    void featuresDoNotChooseAnUnknownOutcome() {
+        Stream<String> choosing = CLASSES.stream()
+                .filter(resideInAnyPackage(Stream.of(
+                                "server.data",
+                                "server.control",
+                                "server.lifecycle.extension",
+                                "extension",
+                                "logs",
+                                "jobs",
+                                "monitoring",
+                                "alerting")
+                        .map(ArchitectureTest::packageOf)
+                        .toArray(String[]::new)))
+                .filter(type -> type.getFieldAccessesFromSelf().stream()
+                        .anyMatch(access -> access.getTarget().getFullName().endsWith(".ErrorCode.LEADER_LOST")))
+                .map(ArchitectureTest::topLevelName)
+                .distinct();
+        assertThat(choosing)
+                .as("features that name LEADER_LOST")
+                .containsExactlyInAnyOrderElementsOf(OUTCOME_EXCEPTIONS.keySet());
     }
 
     @Test

@@ -18,8 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Executes the commands that span shard groups and need not be atomic. Each group runs the ordinary handler on its
@@ -51,7 +49,7 @@ public final class CommandScatter {
     /** How long statistics wait for a cutover, which cannot end while one of its groups is down. */
     private static final Duration CUTOVER_WAIT = Duration.ofSeconds(2);
 
-    private static final Executor RETRY_DELAY = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
     private final CommandExecutor executor;
     private final DataNode node;
@@ -156,7 +154,7 @@ public final class CommandScatter {
                                         && e.code() == ErrorCode.CROSS_SLOT
                                 ? sumWithRetry(command, deadline)
                                 : CompletableFuture.<Value>failedFuture(failure),
-                        RETRY_DELAY);
+                        node.scheduler().delayedExecutor("synap-statistics-retry", RETRY_DELAY));
     }
 
     /** Adds the integers of two results, field by field. Other fields keep their first value. */

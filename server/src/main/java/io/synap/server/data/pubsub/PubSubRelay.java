@@ -13,6 +13,7 @@ import io.vertx.core.Vertx;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -20,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -70,7 +70,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
                 pubSub,
                 node,
                 () -> VertxInternals.eventLoop(Objects.requireNonNull(Vertx.currentContext())),
-                CompletableFuture.delayedExecutor(PublishGate.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS, Runnable::run));
+                node.scheduler().delayedExecutor("synap-publish-gate", Duration.ofMillis(PublishGate.WAIT_MILLIS_MAX)));
     }
 
     static void install(

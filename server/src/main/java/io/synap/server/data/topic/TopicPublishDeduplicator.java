@@ -17,6 +17,7 @@ import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.data.topic.TopicRpcs.FindPublishRequest;
 import io.synap.server.data.topic.TopicRpcs.FindPublishResponse;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -25,8 +26,6 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +47,7 @@ public final class TopicPublishDeduplicator {
     private static final String COMMAND = TopicDescriptors.TOPIC_PUBLISH.name();
     private static final int PRODUCERS_MAX = 4096;
     private static final int SEARCH_ATTEMPTS_MAX = 100;
-    private static final Executor SEARCH_DELAY = CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
+    private static final Duration SEARCH_DELAY = Duration.ofMillis(20);
 
     /**
      * The outcome of a publish.
@@ -200,7 +199,7 @@ public final class TopicPublishDeduplicator {
     }
 
     /** Queries the groups until the coordinator has copied the partition count to all of them. */
-    private static CompletionStage<FindPublishResponse> query(
+    private CompletionStage<FindPublishResponse> query(
             ScatterGather groups, long shards, FindPublishRequest request, int attempt) {
         return groups.start(RequestEffects.NONE, job -> job.query(TopicRpcs.FIND_PUBLISH, shards, request))
                 .thenCompose(responses -> {
@@ -209,7 +208,9 @@ public final class TopicPublishDeduplicator {
                     CompletableFuture<FindPublishResponse> result = CompletableFuture.completedFuture(merged);
                     return merged.isFinal() || attempt == SEARCH_ATTEMPTS_MAX
                             ? result
-                            : result.thenComposeAsync(_ -> query(groups, shards, request, attempt + 1), SEARCH_DELAY);
+                            : result.thenComposeAsync(
+                                    _ -> query(groups, shards, request, attempt + 1),
+                                    executor.scheduler().delayedExecutor("synap-topic-search", SEARCH_DELAY));
                 });
     }
 
