@@ -417,6 +417,9 @@ final class ClusterClient {
         } else if (RESP_REFUSALS.stream().anyMatch(message::startsWith)) {
             // All refusals are handled alike, so one code stands for them.
             code = ErrorCode.NO_LEADER;
+        } else if (message.matches("ERR .*\\bmay\\b.*") && !message.startsWith(respPrefix(ErrorCode.LEADER_LOST))) {
+            // The outcome is unknown for the reason that the message gives, and no member has abandoned the request.
+            code = ErrorCode.DURABILITY_UNKNOWN;
         } else {
             code = Arrays.stream(ErrorCode.values())
                     .filter(known -> message.startsWith(respPrefix(known)))

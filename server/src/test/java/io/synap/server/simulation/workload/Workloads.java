@@ -27,6 +27,17 @@ public final class Workloads {
     public Workloads(Simulator simulator, SimulatedNetwork network, Supplier<List<SimulatedHost>> servers, int groups) {
         context = new WorkloadContext(simulator, network, servers, groups);
         interruptedWrites = new InterruptedWriteWorkload(context);
+        int mix = simulator.random("shared state").nextInt(8);
+        if (mix < 3) {
+            for (SharedStateWorkload.Kind kind : SharedStateWorkload.Kind.values()) {
+                workloads.add(new SharedStateWorkload(context, kind));
+            }
+        }
+        if (mix == 0) {
+            // A flush would delete the keys of the other workloads.
+            workloads.add(new FlushWorkload(context));
+            return;
+        }
         workloads.addAll(List.of(
                 interruptedWrites,
                 new OvertakenAttemptWorkload(context),
@@ -88,6 +99,9 @@ public final class Workloads {
      */
     public Runnable prepareProbe(SimulatedHost member, IntPredicate shards, boolean readsAtOnce)
             throws InterruptedException {
+        if (!workloads.contains(interruptedWrites)) {
+            return () -> {};
+        }
         List<String> tags = context.hashTags.stream()
                 .filter(tag -> shards.test(HashSlots.shardOf(tag.getBytes(UTF_8))))
                 .toList();
