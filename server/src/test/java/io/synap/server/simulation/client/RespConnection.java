@@ -25,6 +25,10 @@ public final class RespConnection extends ClientConnection {
         codec.send(command);
     }
 
+    public void flush() throws IOException {
+        codec.flush();
+    }
+
     public @Nullable Object receive() throws IOException {
         codec.flush();
         return codec.receive();

@@ -51,6 +51,10 @@ public final class WebSocketConnection extends ClientConnection {
         writeFrame(TEXT, text.getBytes(UTF_8));
     }
 
+    public void flush() throws IOException {
+        out.flush();
+    }
+
     /**
      * Returns the next message, and answers pings meanwhile.
      *

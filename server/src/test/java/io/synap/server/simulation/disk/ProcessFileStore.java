@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** One process's access to a {@link SimulatedDisk}. It adds the fsync latency, and ends with a crash. Confined to the simulation. */
@@ -18,8 +20,12 @@ final class ProcessFileStore implements FileStore {
     private final FileStore files;
     private final SimulatedProcess process;
     private final LongSupplier syncNanos;
+    private final Consumer<Path> onDurableRename;
+    private final List<Path> unsyncedRenames = new ArrayList<>();
 
-    ProcessFileStore(FileStore files, SimulatedProcess process, LongSupplier syncNanos) {
+    ProcessFileStore(
+            FileStore files, SimulatedProcess process, LongSupplier syncNanos, Consumer<Path> onDurableRename) {
+        this.onDurableRename = onDurableRename;
         this.files = files;
         this.process = process;
         this.syncNanos = syncNanos;
@@ -80,6 +86,7 @@ final class ProcessFileStore implements FileStore {
     @Override
     public void rename(Path from, Path to) throws IOException {
         filesIfAlive().rename(from, to);
+        unsyncedRenames.add(to);
     }
 
     @Override
@@ -91,6 +98,11 @@ final class ProcessFileStore implements FileStore {
     public void syncDirectory(Path directory) throws IOException {
         awaitSyncLatency();
         filesIfAlive().syncDirectory(directory);
+        List<Path> durable = unsyncedRenames.stream()
+                .filter(file -> directory.equals(file.getParent()))
+                .toList();
+        unsyncedRenames.removeAll(durable);
+        durable.forEach(onDurableRename);
     }
 
     @Override

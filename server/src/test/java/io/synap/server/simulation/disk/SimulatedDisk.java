@@ -3,8 +3,13 @@ package io.synap.server.simulation.disk;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.server.simulation.runtime.SimulatedProcess;
+import java.io.Closeable;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
@@ -21,6 +26,7 @@ public final class SimulatedDisk {
     private SimulatedFileStore files = new SimulatedFileStore().journalingNames();
     private Duration syncMin = HEALTHY_SYNC_MIN;
     private Duration syncMax = HEALTHY_SYNC_MAX;
+    private final List<Consumer<Path>> renameListeners = new ArrayList<>();
     private boolean full;
     private boolean fullSinceOpen;
 
@@ -39,7 +45,17 @@ public final class SimulatedDisk {
                 mounted.killProcess();
             }
         });
-        return new ProcessFileStore(mounted, process, this::nextSyncNanos);
+        return new ProcessFileStore(
+                mounted,
+                process,
+                this::nextSyncNanos,
+                file -> renameListeners.forEach(listener -> listener.accept(file)));
+    }
+
+    /** Passes the target of each rename to the listener as soon as it is durable, until the result is closed. */
+    public Closeable onDurableRename(Consumer<Path> listener) {
+        renameListeners.add(listener);
+        return () -> renameListeners.remove(listener);
     }
 
     /** Draws the latency of one fsync. */

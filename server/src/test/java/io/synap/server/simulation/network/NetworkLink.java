@@ -19,6 +19,7 @@ final class NetworkLink {
     private final List<IntPredicate> blockedPorts = new ArrayList<>();
     private final List<IntPredicate> refusedPorts = new ArrayList<>();
     private final List<Delay> delays = new ArrayList<>();
+    private final List<Interception> interceptions = new ArrayList<>();
 
     NetworkLink(RandomGenerator random, long minLatencyNanos) {
         this.random = random;
@@ -32,6 +33,16 @@ final class NetworkLink {
         }
         int factor = random.nextInt(SLOW_SEGMENT_ODDS) == 0 ? SLOW_SEGMENT_FACTOR : 1;
         return minLatencyNanos + random.nextLong(factor * minLatencyNanos + maxDelayNanos);
+    }
+
+    Interception intercept(Interception interception) {
+        interceptions.add(interception);
+        return interception;
+    }
+
+    /** @param payload an array of bytes, or a message */
+    void onSend(TcpEndpoint sender, Object payload) {
+        interceptions.removeIf(interception -> interception.offer(sender, payload));
     }
 
     boolean isRefused(int serverPort) {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +153,16 @@ public final class SimulatedNetwork {
     public Handle resetOneSide(SimulatedHost a, SimulatedHost b, IntPredicate serverPorts) {
         return new Handle(
                 endpoints(a, b, serverPorts).map(TcpEndpoint::resetLocally).toList());
+    }
+
+    /** Withholds the next payload that matches, which is an array of bytes or a message. Other connections are not affected. */
+    public Interception withhold(SimulatedHost from, SimulatedHost to, Predicate<Object> payloads) {
+        return stack(from).linkTo(stack(to)).intercept(new Interception(payloads, /* holdsReply= */ false));
+    }
+
+    /** Like {@link #withhold}, but delivers the payload, and withholds all that its connection carries back. */
+    public Interception withholdReply(SimulatedHost from, SimulatedHost to, Predicate<Object> payloads) {
+        return stack(from).linkTo(stack(to)).intercept(new Interception(payloads, /* holdsReply= */ true));
     }
 
     /** Ends the retransmission backoff of all connections, which can otherwise outlast a partition by two minutes. */

@@ -87,6 +87,11 @@ final class TcpEndpoint {
     private int outboundBytes;
     private boolean outputShutdown;
     private boolean awaitsWindow;
+    private int holds;
+
+    /** The segments at the head of the queue that were sent before the hold began. */
+    private int unheldSegments;
+
     private @Nullable Event transmitTimer;
 
     /** The retransmission timeout, or 0 while no segment is lost. */
@@ -208,6 +213,7 @@ final class TcpEndpoint {
 
     /** Takes ownership of the array, whose length must be between 1 and {@link #writableBytes}. */
     void write(byte[] bytes) {
+        link.onSend(this, bytes);
         long latencyNanos = link.nextLatencyNanos(serverPort);
         int offset = 0;
         if (bytes.length > 1 && stack.random.nextInt(SPLIT_ODDS) == 0) {
@@ -220,6 +226,7 @@ final class TcpEndpoint {
 
     void sendMessage(Object message) {
         if (isEstablished()) {
+            link.onSend(this, message);
             send(message);
         }
     }
@@ -293,6 +300,21 @@ final class TcpEndpoint {
         return () -> stalls--;
     }
 
+    /** Withholds the further segments of this end, until the returned action delivers them. */
+    Runnable hold() {
+        if (holds++ == 0) {
+            unheldSegments = outbound.size();
+        }
+        return () -> {
+            holds--;
+            retransmitNow();
+        };
+    }
+
+    TcpEndpoint peer() {
+        return peer;
+    }
+
     /** Resets this end only. The returned action delivers the segments that it had sent, and then an RST. */
     Runnable resetLocally() {
         Runnable endStall = stall();
@@ -355,8 +377,12 @@ final class TcpEndpoint {
         }
     }
 
+    private boolean isHeld() {
+        return holds > 0 && unheldSegments <= 0;
+    }
+
     private boolean reachesPeer() {
-        return stalls + peer.stalls == 0 && !peer.stack.isPoweredOff() && !link.isBlocked(serverPort);
+        return !isHeld() && stalls + peer.stalls == 0 && !peer.stack.isPoweredOff() && !link.isBlocked(serverPort);
     }
 
     private void transmit() {
@@ -372,8 +398,9 @@ final class TcpEndpoint {
         }
         rtoNanos = 0;
         long now = simulator.now();
-        while (!outbound.isEmpty() && outbound.getFirst().arrivalNanos() <= now) {
+        while (!outbound.isEmpty() && !isHeld() && outbound.getFirst().arrivalNanos() <= now) {
             Segment segment = outbound.remove();
+            unheldSegments--;
             outboundBytes -= segment.bytes();
             peer.receive(segment);
         }
