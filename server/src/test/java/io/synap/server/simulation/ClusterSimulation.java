@@ -7,12 +7,14 @@ import io.synap.server.simulation.fault.MembershipOperator;
 import io.synap.server.simulation.fault.MigrationOperator;
 import io.synap.server.simulation.fault.RandomChoices;
 import io.synap.server.simulation.invariant.ConvergenceCheck;
+import io.synap.server.simulation.invariant.RuleCounts;
 import io.synap.server.simulation.invariant.SafetyInvariants;
 import io.synap.server.simulation.network.SimulatedNetwork;
 import io.synap.server.simulation.recovery.RecoverySimulation;
 import io.synap.server.simulation.runtime.SimulatedProcess;
 import io.synap.server.simulation.runtime.Simulator;
 import io.synap.server.simulation.runtime.Task;
+import io.synap.server.simulation.window.WindowSimulation;
 import io.synap.server.simulation.workload.Workloads;
 import java.time.Duration;
 import java.util.List;
@@ -28,6 +30,7 @@ import java.util.List;
  * </ol>
  *
  * <p>The stage {@link Stage#RECOVERY} loses acknowledged writes, so it has its own clients and steps in {@link RecoverySimulation}.
+ * In the stage {@link Stage#WINDOWS}, the scripts of {@link WindowSimulation} replace the random faults.
  */
 public final class ClusterSimulation {
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(60);
@@ -35,10 +38,12 @@ public final class ClusterSimulation {
     private final Simulator simulator;
     private final Stage stage;
     private final Duration faultTime;
+    private final RuleCounts rules;
     private String summary = "";
 
     /** @param faultTime the simulated time during which faults are injected */
-    public ClusterSimulation(Simulator simulator, Stage stage, Duration faultTime) {
+    public ClusterSimulation(Simulator simulator, Stage stage, Duration faultTime, RuleCounts rules) {
+        this.rules = rules;
         this.simulator = simulator;
         this.stage = stage;
         this.faultTime = faultTime;
@@ -57,17 +62,17 @@ public final class ClusterSimulation {
                 simulator.trace("simulation", stage + " with groups of " + groupSizes);
                 groupSizes.forEach(cluster::addGroup);
                 Deployment deployment = new Deployment(simulator, network, cluster, groupSizes.size());
-                if (stage == Stage.RECOVERY) {
-                    summary = new RecoverySimulation(deployment).run(faultTime);
-                } else {
-                    simulate(deployment);
-                }
+                summary = switch (stage) {
+                    case RECOVERY -> new RecoverySimulation(deployment, rules).run(faultTime);
+                    case WINDOWS -> new WindowSimulation(deployment, rules).run(faultTime);
+                    case FORWARDING, MEMBERSHIP, MIGRATION -> simulate(deployment);
+                };
             }
         });
         return summary;
     }
 
-    private void simulate(Deployment deployment) throws Exception {
+    private String simulate(Deployment deployment) throws Exception {
         SimulatedCluster cluster = deployment.cluster();
         if (stage != Stage.FORWARDING) {
             // With a short log, a member that lags for some seconds needs a full sync.
@@ -75,7 +80,7 @@ public final class ClusterSimulation {
                     .retainEntries(
                             new RandomChoices(simulator.random("log retention")).oneOf(List.of(100, 300, 100_000)));
         }
-        SafetyInvariants invariants = new SafetyInvariants(simulator, cluster);
+        SafetyInvariants invariants = new SafetyInvariants(simulator, cluster, rules);
         FaultInjector faults = new FaultInjector(deployment);
         cluster.start();
         cluster.awaitReady(BOOTSTRAP_TIMEOUT);
@@ -95,7 +100,7 @@ public final class ClusterSimulation {
         workloads.onFaultsEnded();
         workloads.stopAndCheck();
         convergence.awaitEqualAndIdle();
-        summary = "%s; %d faults, %d elections, %d membership changes, %d migrations"
+        return "%s; %d faults, %d elections, %d membership changes, %d migrations"
                 .formatted(
                         workloads.summary(),
                         faults.count(),
@@ -109,13 +114,14 @@ public final class ClusterSimulation {
         return switch (stage) {
             case FORWARDING -> List.of(random.chance(0.15) ? 5 : 3);
             case MEMBERSHIP -> List.of(3);
+            case WINDOWS -> WindowSimulation.groupSizes(simulator.seed());
             case MIGRATION, RECOVERY -> List.of(random.chance(0.25) ? 1 : 3, random.chance(0.25) ? 1 : 3);
         };
     }
 
     private Task prepareOperator(Deployment deployment) throws InterruptedException {
         return switch (stage) {
-            case FORWARDING, RECOVERY -> () -> {};
+            case FORWARDING, RECOVERY, WINDOWS -> () -> {};
             case MEMBERSHIP -> new MembershipOperator(deployment);
             case MIGRATION -> MigrationOperator.joinGroups(deployment);
         };

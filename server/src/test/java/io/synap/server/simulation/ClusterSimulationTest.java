@@ -1,7 +1,9 @@
 package io.synap.server.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.server.simulation.invariant.SafetyRule;
 import io.synap.server.simulation.network.SimulatedNetwork;
 import io.synap.server.simulation.runtime.SimulationJvm;
 import java.io.BufferedReader;
@@ -24,35 +26,51 @@ class ClusterSimulationTest {
     /** A short run ends before the optimizing compiler pays. */
     private static final String C1_ONLY = "-XX:TieredStopAtLevel=1";
 
+    private static final String OPTIONS =
+            "seed seeds stage scenario window seconds cpu_seconds repeats failures trace all_rules";
+
     @TempDir
     Path folder;
 
     @Test
     void fixedSeedsOfEachStagePassAndARepeatedSeedHasTheSameTrace() throws Exception {
-        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=4", "-Dsynap.repeats=1", "-Dsynap.seconds=15"))
-                .hasSize(5);
+        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=5", "-Dsynap.repeats=1", "-Dsynap.seconds=15"))
+                .hasSize(6);
     }
 
     @Test
     @Tag("nightly")
     void seedHasTheSameTraceInAFreshJvmAsAfterOtherSeeds() throws Exception {
         long seed = Long.getLong("synap.seed", 1);
-        List<String> afterOthers = simulate(C1_ONLY, "-Dsynap.seed=" + seed, "-Dsynap.seeds=8");
+        List<String> afterOthers = simulate(C1_ONLY, "-Dsynap.seed=" + seed, "-Dsynap.seeds=12");
 
-        assertThat(simulate(C1_ONLY, "-Dsynap.seed=" + (seed + 4), "-Dsynap.seeds=4"))
-                .isEqualTo(afterOthers.subList(4, 8));
+        assertThat(simulate(C1_ONLY, "-Dsynap.seed=" + (seed + 6), "-Dsynap.seeds=6"))
+                .isEqualTo(afterOthers.subList(6, 12));
     }
 
     @Test
     @Tag("nightly")
     void selectedSeedsPass() throws Exception {
-        String[] options = Stream.of("seed", "seeds", "stage", "scenario", "seconds", "repeats", "failures", "trace")
+        String[] options = Stream.of(OPTIONS.split(" ", -1))
                 .map(name -> "synap." + name)
                 .filter(property -> System.getProperty(property) != null)
                 .map(property -> "-D" + property + "=" + System.getProperty(property))
                 .toArray(String[]::new);
 
         assertThat(simulate(options)).isNotEmpty();
+    }
+
+    @Test
+    @Tag("nightly")
+    void runsThatHaveNotDependedOnEveryRuleFail() {
+        assertThatThrownBy(() -> simulate(
+                        C1_ONLY,
+                        "-Dsynap.stage=windows",
+                        "-Dsynap.window=revoked_http",
+                        "-Dsynap.seconds=3",
+                        "-Dsynap.all_rules=true"))
+                .hasMessageContainingAll("no run has depended on", SafetyRule.LATE_CHUNK_IS_REFUSED.name())
+                .hasMessageNotContaining(SafetyRule.REVOKED_TICKET_IS_REFUSED.name());
     }
 
     @ParameterizedTest

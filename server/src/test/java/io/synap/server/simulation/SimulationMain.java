@@ -1,8 +1,10 @@
 package io.synap.server.simulation;
 
 import io.synap.server.simulation.cluster.ServerLogAppender;
+import io.synap.server.simulation.invariant.RuleCounts;
 import io.synap.server.simulation.runtime.Simulator;
 import io.synap.server.simulation.runtime.Trace;
+import io.synap.server.simulation.window.WindowSimulation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +22,11 @@ import java.util.function.BiFunction;
  */
 final class SimulationMain {
     private static final Path TRACES = Path.of("target", "simulation");
+
+    /** A stage derives variants from the remainders of its seeds, so the length must share no factor with the five kinds of recovery. */
+    private static final List<Stage> ROTATION =
+            List.of(Stage.FORWARDING, Stage.MEMBERSHIP, Stage.MIGRATION, Stage.RECOVERY, Stage.WINDOWS, Stage.WINDOWS);
+
     private static final int RUNS_PER_TOTALS = 12;
     private static final int TRACE_LINES_PRINTED = 40;
 
@@ -40,7 +47,9 @@ final class SimulationMain {
     }
 
     private final long faultSeconds = Long.getLong("synap.seconds", 120);
+    private final long cpuSecondsMax = Long.getLong("synap.cpu_seconds", Long.MAX_VALUE);
     private final String traceMode = System.getProperty("synap.trace", "");
+    private final RuleCounts rules = new RuleCounts();
     private long simulatedNanos;
     private int runCount;
     private int failureCount;
@@ -56,11 +65,14 @@ final class SimulationMain {
         int repeats = Math.min(Integer.getInteger("synap.repeats", 0), planned.size());
         int failuresMax = Integer.getInteger("synap.failures", 1);
         List<Trace> originals = new ArrayList<>();
-        for (int i = 0; i < planned.size() && failureCount < failuresMax; i++) {
+        for (int i = 0; i < planned.size() && failureCount < failuresMax && cpuSeconds() < cpuSecondsMax; i++) {
             Trace trace = execute(planned.get(i));
             if (i < repeats) {
                 originals.add(trace);
             }
+        }
+        if (failureCount == 0 && System.getProperty("synap.scenario") == null) {
+            reportRules();
         }
         for (int i = 0; i < originals.size() && failureCount < failuresMax; i++) {
             checkSameTrace(planned.get(i), originals.get(i), execute(planned.get(i)));
@@ -69,9 +81,21 @@ final class SimulationMain {
         return failureCount == 0;
     }
 
+    private void reportRules() {
+        System.out.println("how often the runs have depended on each safety rule:");
+        rules.describe().forEach(System.out::println);
+        if (Boolean.getBoolean("synap.all_rules") && !rules.unused().isEmpty()) {
+            failureCount++;
+            System.out.println("FAILED: no run has depended on " + rules.unused());
+        }
+    }
+
+    private static double cpuSeconds() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+    }
+
     private void printTotals() {
-        double cpuSeconds =
-                ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+        double cpuSeconds = cpuSeconds();
         System.out.printf(
                 Locale.ROOT,
                 "%d runs, %d failed: %.2f simulated hours in %.0f s of CPU time, %.1f simulated seconds in each%n",
@@ -87,7 +111,7 @@ final class SimulationMain {
         String scenario = System.getProperty("synap.scenario");
         String selected = System.getProperty("synap.stage");
         List<Stage> stages = selected == null
-                ? List.of(Stage.values())
+                ? ROTATION
                 : Arrays.stream(selected.toUpperCase(Locale.ROOT).split(","))
                         .map(Stage::valueOf)
                         .toList();
@@ -104,7 +128,8 @@ final class SimulationMain {
                 "synap.stage",
                 stage.name().toLowerCase(Locale.ROOT),
                 seed,
-                (simulator, _) -> new ClusterSimulation(simulator, stage, Duration.ofSeconds(faultSeconds)).run());
+                (simulator, _) ->
+                        new ClusterSimulation(simulator, stage, Duration.ofSeconds(faultSeconds), rules).run());
     }
 
     private static Run scenarioRun(String name, long seed) {
@@ -165,7 +190,8 @@ final class SimulationMain {
         failureCount++;
         System.out.println("FAILED " + run + ": " + reason);
         System.out.println("repeat it with: ./synap test 'ClusterSimulationTest#selectedSeedsPass' -D" + run.property()
-                + "=" + run.name() + " -Dsynap.seed=" + run.seed() + " -Dsynap.seconds=" + faultSeconds);
+                + "=" + run.name() + " -Dsynap.seed=" + run.seed() + " -Dsynap.seconds=" + faultSeconds
+                + (WindowSimulation.SELECTED == null ? "" : " -Dsynap.window=" + WindowSimulation.SELECTED));
     }
 
     private static void write(String name, List<String> lines) throws IOException {

@@ -1,6 +1,6 @@
 package io.synap.server.simulation;
 
-/** The part of the cluster protocol that a simulation exercises. All stages but the last have the same workloads and faults. */
+/** The part of the cluster protocol that a simulation exercises. The first three stages have the same workloads and faults. */
 public enum Stage {
     /** One shard group with fixed members: forwarding, member sessions, retries, blocking waits, read fences and the lease. */
     FORWARDING,
@@ -12,5 +12,7 @@ public enum Stage {
     MIGRATION,
 
     /** Two shard groups, of which one is lost and recovered. */
-    RECOVERY
+    RECOVERY,
+    /** Two shard groups, in which scripts aim faults and requests at the narrow windows of the safety rules. */
+    WINDOWS
 }

@@ -1,5 +1,8 @@
 package io.synap.server.simulation.fault;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.lifecycle.ServerInternals;
+import io.synap.server.simulation.client.HttpConnection;
 import io.synap.server.simulation.cluster.SimulatedCluster;
 import io.synap.server.simulation.cluster.SimulatedNode;
 import io.synap.server.simulation.network.SimulatedNetwork;
@@ -16,6 +19,8 @@ import java.util.concurrent.TimeUnit;
 
 /** The system under test, and the state that faults and operators share. Confined to the simulation. */
 public final class Deployment {
+    private static final int LAG_ENTRIES_MAX = 20;
+
     private final Simulator simulator;
     private final SimulatedNetwork network;
     private final SimulatedCluster cluster;
@@ -82,6 +87,37 @@ public final class Deployment {
 
     public int membershipChangeCount() {
         return membershipChangeCount;
+    }
+
+    /** Returns the voters if there is a leader and all of them are up to date, and otherwise an empty list. */
+    public List<String> fetchVotersIfHealthy(int group) {
+        SimulatedNode leader = cluster.leader(group);
+        HttpConnection.Response response = leader == null ? null : admin.get(leader, "/api/v1/cluster");
+        if (response == null || response.status() != 200) {
+            return List.of();
+        }
+        List<String> voters = new ArrayList<>();
+        for (JsonNode member : response.json().path("members")) {
+            if (List.of("leader", "voter").contains(member.path("role").asText())) {
+                String name = member.path("name").asText();
+                if (!member.path("answers").asBoolean()
+                        || member.path("behind").asInt() > LAG_ENTRIES_MAX
+                        || !followsLeader(name)) {
+                    return List.of();
+                }
+                voters.add(name);
+            }
+        }
+        return voters;
+    }
+
+    /** The leader still reports a member as reachable just after it has lost its disk, so the member itself is checked too. */
+    private boolean followsLeader(String name) {
+        return members.stream()
+                .filter(node -> node.name().equals(name))
+                .map(SimulatedNode::server)
+                .map(server -> server == null ? null : ServerInternals.replicatedLog(server))
+                .anyMatch(log -> log != null && log.lastExecutionTerm() > 0);
     }
 
     /** Takes exclusive control of a node or a disk, so that the end of one fault does not undo another one. */

@@ -1,8 +1,5 @@
 package io.synap.server.simulation.fault;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.lifecycle.ServerInternals;
-import io.synap.server.simulation.client.HttpConnection;
 import io.synap.server.simulation.cluster.SimulatedNode;
 import io.synap.server.simulation.runtime.Task;
 import java.time.Duration;
@@ -18,7 +15,6 @@ public final class MembershipOperator implements Task {
     private static final int GROUP = 1;
     private static final int ADDITIONAL_NODES = 2;
     private static final int VOTERS_MIN = 3;
-    private static final int LAG_ENTRIES_MAX = 20;
     private static final int ATTEMPTS_AFTER_FAULTS_MAX = 120;
     private static final Duration STATUS_AGE_MAX = Duration.ofSeconds(1);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
@@ -109,13 +105,13 @@ public final class MembershipOperator implements Task {
         if (deployment.admin().post(random.oneOf(deployment.members()), "remove", "{'node':'" + node + "'}")) {
             return true;
         }
-        List<String> voters = fetchVotersIfHealthy();
+        List<String> voters = deployment.fetchVotersIfHealthy(GROUP);
         return !voters.isEmpty() && !voters.contains(node.name());
     }
 
     private boolean canLose(SimulatedNode node) {
         long startNanos = deployment.simulator().now();
-        List<String> voters = fetchVotersIfHealthy();
+        List<String> voters = deployment.fetchVotersIfHealthy(GROUP);
         // A slow status has waited for a voter that has just failed, and still lists that voter as reachable.
         if (deployment.simulator().now() - startNanos >= STATUS_AGE_MAX.toNanos()) {
             return false;
@@ -125,38 +121,6 @@ public final class MembershipOperator implements Task {
         boolean keepsPeers = !founders.contains(node)
                 || founders.stream().map(SimulatedNode::name).allMatch(voters::contains);
         return keepsPeers && voters.size() >= VOTERS_MIN && voters.contains(node.name());
-    }
-
-    /** Returns the voters if there is a leader and all of them are up to date, and otherwise an empty list. */
-    private List<String> fetchVotersIfHealthy() {
-        SimulatedNode leader = deployment.cluster().leader(GROUP);
-        HttpConnection.Response response =
-                leader == null ? null : deployment.admin().get(leader, "/api/v1/cluster");
-        if (response == null || response.status() != 200) {
-            return List.of();
-        }
-        List<String> voters = new ArrayList<>();
-        for (JsonNode member : response.json().path("members")) {
-            if (List.of("leader", "voter").contains(member.path("role").asText())) {
-                String name = member.path("name").asText();
-                if (!member.path("answers").asBoolean()
-                        || member.path("behind").asInt() > LAG_ENTRIES_MAX
-                        || !followsLeader(name)) {
-                    return List.of();
-                }
-                voters.add(name);
-            }
-        }
-        return voters;
-    }
-
-    /** The leader still reports a member as reachable just after it has lost its disk, so the member itself is checked too. */
-    private boolean followsLeader(String name) {
-        return deployment.members().stream()
-                .filter(node -> node.name().equals(name))
-                .map(SimulatedNode::server)
-                .map(server -> server == null ? null : ServerInternals.replicatedLog(server))
-                .anyMatch(log -> log != null && log.lastExecutionTerm() > 0);
     }
 
     private void trace(String message) {

@@ -16,7 +16,7 @@ public record RandomChoices(RandomGenerator generator) {
         return values.get(generator.nextInt(values.size()));
     }
 
-    <T> List<T> shuffled(List<T> values) {
+    public <T> List<T> shuffled(List<T> values) {
         List<T> copy = new ArrayList<>(values);
         Collections.shuffle(copy, generator);
         return copy;

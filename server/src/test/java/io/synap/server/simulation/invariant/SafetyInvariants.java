@@ -3,6 +3,7 @@ package io.synap.server.simulation.invariant;
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardPlacement;
+import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.core.node.ReplicationRole;
@@ -11,13 +12,17 @@ import io.synap.server.simulation.cluster.SimulatedCluster;
 import io.synap.server.simulation.cluster.SimulatedNode;
 import io.synap.server.simulation.runtime.SimulatedProcess;
 import io.synap.server.simulation.runtime.Simulator;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Checks the rules that hold at every moment, under any fault. Confined to the simulation.
@@ -29,9 +34,10 @@ import java.util.TreeMap;
  *   <li>Members that have committed the same sequence of a shard have the same data in it.
  *   <li>No request keeps waiting in a shard that has migrated away.
  *   <li>No background task of the cluster fails with an exception.
+ *   <li>No server finds its files damaged.
  * </ul>
  *
- * <p>The first three are checked at each change of a role or a placement, and the others once a second.
+ * <p>The first three are checked at each change of a role or a placement, the last one at each rename, and the others once a second.
  */
 public final class SafetyInvariants {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
@@ -48,6 +54,7 @@ public final class SafetyInvariants {
 
     private final Simulator simulator;
     private final SimulatedCluster cluster;
+    private final RuleCounts rules;
     private final Map<Integer, Leader> leaders = new TreeMap<>();
     private final Map<GroupShard, Sample> samples = new HashMap<>();
     private final long[] ownershipEpochs = new long[HashSlots.SHARDS];
@@ -55,11 +62,13 @@ public final class SafetyInvariants {
     /** For each node and shard, the number of consecutive samples in which requests have waited in vain. */
     private final Map<SimulatedNode, int[]> strandedSamples = new HashMap<>();
 
+    private final Set<SimulatedNode> watchedNodes = new HashSet<>();
     private boolean started;
     private int electionCount;
 
     /** The invariants must be created before the servers start. */
-    public SafetyInvariants(Simulator simulator, SimulatedCluster cluster) {
+    public SafetyInvariants(Simulator simulator, SimulatedCluster cluster, RuleCounts rules) {
+        this.rules = rules;
         this.simulator = simulator;
         this.cluster = cluster;
         cluster.onServerStarted((node, server) -> watch(node, new ServerProbe(server)));
@@ -86,7 +95,17 @@ public final class SafetyInvariants {
         return Arrays.stream(ownershipEpochs).sum();
     }
 
+    /** A member with contradictory files repairs itself with a full sync, which would hide their cause. */
+    private void checkNoQuarantine(SimulatedNode node, Path renamed) {
+        if (renamed.toString().contains("/" + FullSyncReceiver.DAMAGED)) {
+            fail(node + " has quarantined its data, although no fault damages a file");
+        }
+    }
+
     private void watch(SimulatedNode node, ServerProbe probe) {
+        if (watchedNodes.add(node)) {
+            var _ = node.disk().onDurableRename(renamed -> checkNoQuarantine(node, renamed));
+        }
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = probe.shard(index);
             Runnable check = () -> {
@@ -109,6 +128,7 @@ public final class SafetyInvariants {
             electionCount++;
             checkCompleteness(node, probe);
             checkFormerLeases(leader);
+            countRestoreFence(node, probe);
         } else if (leader.term() < previous.term()) {
             return;
         } else if (!previous.node().equals(node)) {
@@ -154,6 +174,21 @@ public final class SafetyInvariants {
             }
             Thread.sleep(LEASE_CHECK_INTERVAL);
         }
+    }
+
+    /** Without its fence, a restored leader would at once serve the shards that another group has received since. */
+    private void countRestoreFence(SimulatedNode node, ServerProbe probe) {
+        long servedElsewhere = leaders.values().stream()
+                .filter(other -> other.node().group() != node.group())
+                .mapToLong(Leader::servedShards)
+                .reduce(0, (left, right) -> left | right);
+        rules.countIf(
+                SafetyRule.RESTORED_GROUP_IS_FENCED,
+                started
+                        && IntStream.range(0, HashSlots.SHARDS)
+                                .anyMatch(shard -> (servedElsewhere & 1L << shard) != 0
+                                        && probe.shard(shard).placement().state() == ShardPlacement.State.SERVED
+                                        && !probe.shard(shard).placement().isSuperseded()));
     }
 
     private void checkSingleOwner(Leader leader) {

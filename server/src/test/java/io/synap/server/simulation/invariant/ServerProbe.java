@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the internal state of a running server. Confined to the simulation; it must not be kept across a blocking call. */
-record ServerProbe(SynapServer server) {
+public record ServerProbe(SynapServer server) {
     /** The gauges that are zero on a server without clients. */
     private static final List<String> CLIENT_GAUGES = List.of(
             "resp_connections",
@@ -32,16 +32,16 @@ record ServerProbe(SynapServer server) {
             "presence_members");
 
     /** Returns null while the server is down, starts or stops. */
-    static @Nullable ServerProbe of(SimulatedNode node) {
+    public static @Nullable ServerProbe of(SimulatedNode node) {
         SynapServer server = node.server();
         return server == null ? null : new ServerProbe(server);
     }
 
-    DataNode data() {
+    public DataNode data() {
         return ServerInternals.node(server);
     }
 
-    Shard shard(int index) {
+    public Shard shard(int index) {
         return data().engine().shard(index);
     }
 
@@ -55,7 +55,12 @@ record ServerProbe(SynapServer server) {
         return replicatedLog().readBarrier() == 0;
     }
 
-    private ReplicatedLog replicatedLog() {
+    /** The reading of the host's monotonic clock at which the lease of this primary ends. */
+    public long leaseEndNanos() {
+        return (Long) field(replicatedLog(), "leaseEndNanos");
+    }
+
+    public ReplicatedLog replicatedLog() {
         return Objects.requireNonNull(ServerInternals.replicatedLog(server));
     }
 
@@ -104,7 +109,7 @@ record ServerProbe(SynapServer server) {
         return resources;
     }
 
-    LeaderTracker leaderTracker() {
+    public LeaderTracker leaderTracker() {
         return Objects.requireNonNull(data().leaderTracker());
     }
 

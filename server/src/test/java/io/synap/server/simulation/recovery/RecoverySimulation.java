@@ -16,7 +16,9 @@ import io.synap.server.simulation.cluster.SimulatedNode;
 import io.synap.server.simulation.fault.Deployment;
 import io.synap.server.simulation.fault.RandomChoices;
 import io.synap.server.simulation.invariant.ConvergenceCheck;
+import io.synap.server.simulation.invariant.RuleCounts;
 import io.synap.server.simulation.invariant.SafetyInvariants;
+import io.synap.server.simulation.invariant.SafetyRule;
 import io.synap.server.simulation.runtime.Simulator;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -46,6 +48,7 @@ public final class RecoverySimulation {
     private static final int VOTERS_MAX = 5;
 
     private final Deployment deployment;
+    private final RuleCounts rules;
     private final Simulator simulator;
     private final SimulatedCluster cluster;
     private final RandomChoices random;
@@ -56,12 +59,13 @@ public final class RecoverySimulation {
     private final List<String> recoveries = new ArrayList<>();
 
     /** The deployment must have two groups, which have not started. */
-    public RecoverySimulation(Deployment deployment) {
+    public RecoverySimulation(Deployment deployment, RuleCounts rules) {
+        this.rules = rules;
         this.deployment = deployment;
         simulator = deployment.simulator();
         cluster = deployment.cluster();
         random = new RandomChoices(simulator.random("recoveries"));
-        invariants = new SafetyInvariants(simulator, cluster);
+        invariants = new SafetyInvariants(simulator, cluster, rules);
         crashes = new RecoveryCrashes(deployment);
         operator = new ClusterOperator(deployment);
         clients = new NumberClients(deployment);
@@ -277,5 +281,7 @@ public final class RecoverySimulation {
         }
         operator.awaitHealthy();
         clients.stopAndCheck();
+        // Each kind of loss discards writes whose numbers the clients have seen.
+        rules.count(SafetyRule.NUMBERS_RISE_AFTER_RECOVERY);
     }
 }
