@@ -11,8 +11,6 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.security.PermissionGrant;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -44,26 +42,6 @@ final class CommandAccessTest {
             "QNACK",
             "QREJECT",
             "QEXTEND");
-
-    private static final String DATA = """
-        FLUSHALL
-        QDELETE k:queue
-        QDELETE k:new
-        SET k:string secret EX 9000
-        SET k:number 1
-        PFADD k:counter secret
-        HSETEX k:hash EX 9000 FIELDS 1 f secret
-        RPUSH k:list secret secret
-        SADD k:set secret
-        GEOADD k:sorted 1 1 secret
-        XADD k:room 1-1 f secret
-        XADD k:room 2-1 f secret
-        XGROUP CREATE k:room group 0
-        XREADGROUP GROUP group first COUNT 1 STREAMS k:room >
-        QCREATE k:paused
-        QPAUSE k:paused
-        QCREATE k:queue
-        """;
 
     private static final AccountFixture ACCOUNTS = AccountFixture.withAdministrator();
     private static final RespTestServer SERVER = RespTestServer.with(new AccessControl(ACCOUNTS.accounts, List.of()));
@@ -101,7 +79,8 @@ final class CommandAccessTest {
 
     @Test
     void everyWriteOrKeyedCommandHasASampleRequestForThePermissionTests() throws IOException {
-        List<String> sampled = samples().stream().map(List::getFirst).toList();
+        List<String> sampled =
+                RespCommandSamples.all().stream().map(List::getFirst).toList();
 
         assertThat(redisCommands()
                         .filter(spec ->
@@ -113,7 +92,7 @@ final class CommandAccessTest {
 
     @Test
     void readCommandsModifyNothingAndWriteCommandsModifyOnlyTheShardsOfTheirKeys() throws IOException {
-        for (List<String> sample : samples()) {
+        for (List<String> sample : RespCommandSamples.all()) {
             List<String> names =
                     sample.stream().filter(CommandAccessTest::isName).toList();
             Result result = run(admin, sample);
@@ -136,7 +115,7 @@ final class CommandAccessTest {
 
     @Test
     void evalRoRejectsEveryWriteCommandAndModifiesNoData() throws IOException {
-        for (List<String> sample : samples()) {
+        for (List<String> sample : RespCommandSamples.all()) {
             Result result = run(admin, after(sample, "EVAL_RO", "return redis.call(unpack(ARGV))", "0"));
             expect(result.changed.isEmpty() && result.reply.contains("read-only") == writes(sample), sample, result);
         }
@@ -145,7 +124,7 @@ final class CommandAccessTest {
     @Test
     void readPermissionAllowsReadsAndMessageConsumptionButNoOtherWrites() throws IOException {
         RawRespConnection reader = connect(READER);
-        for (List<String> sample : samples()) {
+        for (List<String> sample : RespCommandSamples.all()) {
             Result result = run(reader, sample);
             boolean isAllowed = !writes(sample) || CONSUMING.contains(sample.getFirst());
             expect(isAllowed ? !result.reply.startsWith("-") : result.isRefused(), sample, result);
@@ -156,7 +135,7 @@ final class CommandAccessTest {
     @Tag("nightly")
     void writeOnlyUserCannotReadOrCopyValues() throws IOException {
         RawRespConnection writer = connect(key("write", "configure"));
-        for (List<String> sample : samples()) {
+        for (List<String> sample : RespCommandSamples.all()) {
             Result result = run(writer, sample);
             boolean copies = sample.contains("k:new")
                     && !sample.contains("k:other")
@@ -169,7 +148,7 @@ final class CommandAccessTest {
     @Tag("nightly")
     void everyKeyArgumentIsPermissionChecked() throws IOException {
         RawRespConnection narrow = connect(ACCOUNTS.key(AccountFixture.granted("k:*"), 0));
-        for (List<String> sample : samples()) {
+        for (List<String> sample : RespCommandSamples.all()) {
             for (int i = 1; i < sample.size(); i++) {
                 if (isName(sample.get(i))) {
                     List<String> foreign = new ArrayList<>(sample);
@@ -211,7 +190,8 @@ final class CommandAccessTest {
     @Tag("nightly")
     @Timeout(300)
     void readOnlyUserCannotModifyDataThroughServerOrConnectionCommands() throws IOException {
-        List<String> sampled = samples().stream().map(List::getFirst).toList();
+        List<String> sampled =
+                RespCommandSamples.all().stream().map(List::getFirst).toList();
         for (String name : redisCommands()
                 .map(CommandSpec::redisName)
                 .filter(each -> !sampled.contains(each))
@@ -267,17 +247,6 @@ final class CommandAccessTest {
         return Stream.concat(Stream.of(first), sample.stream()).toList();
     }
 
-    private static List<List<String>> samples() throws IOException {
-        List<List<String>> samples = new ArrayList<>();
-        for (String line : Files.readAllLines(Path.of("src/test/resources/resp/access-samples.list"))) {
-            String[] parts = line.split(" \\|", 2);
-            for (String command : line.startsWith("#") ? new String[0] : parts[0].split(" ", -1)) {
-                samples.add(List.of((command + parts[1]).split(" ", -1)));
-            }
-        }
-        return samples;
-    }
-
     private static String key(String... actions) {
         return ACCOUNTS.key(List.of(PermissionGrant.of("*", List.of(actions))), 0);
     }
@@ -291,7 +260,7 @@ final class CommandAccessTest {
 
     private Result run(RawRespConnection client, List<String> request) throws IOException {
         if (!isDataIntact) {
-            restoreData();
+            placeholders.putAll(RespCommandSamples.restoreData(admin));
         }
         long[] before = sequences();
         String reply = client.call(request.stream()
@@ -319,29 +288,5 @@ final class CommandAccessTest {
                     }
                 })
                 .toArray();
-    }
-
-    /** The queue gets a dead letter, a message in flight and a ready one. */
-    private void restoreData() throws IOException {
-        admin.send(DATA);
-        for (long left = DATA.lines().count(); left > 0; left--) {
-            admin.reply();
-        }
-        String ids = admin.call("QMPUBLISH", "k:queue", "COUNT", "3", "secret", "secret", "secret");
-        placeholders.put(
-                "DEAD_ID",
-                ids.lines()
-                        .filter(line -> line.matches(":?\\d+"))
-                        .findFirst()
-                        .orElseThrow()
-                        .replace(":", ""));
-        admin.call("QREJECT", "k:queue", receipt());
-        placeholders.put("RECEIPT", receipt());
-        String dump = admin.call("DUMP", "k:string");
-        placeholders.put("PAYLOAD", dump.substring(dump.indexOf('\n') + 1, dump.length() - 2));
-    }
-
-    private String receipt() throws IOException {
-        return admin.call("QRECEIVE", "k:queue", "first").lines().toList().get(3);
     }
 }
