@@ -136,6 +136,20 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
+    void changesOfAccountsAndFunctionsWaitForReplicas() throws Exception {
+        try (RespClient client = new RespClient(primary.respPort())) {
+            frozen.pause();
+            TestRequest setRole = TestRequest.to(primary.httpPort(), "/api/v1/auth/roles/mailer?replicas=2&replicas_timeout_ms=50")
+                    .put("{\"permissions\":[]}");
+            assertThat(HTTP.send(setRole).body()).contains("DURABILITY_UNKNOWN");
+
+            String library = "#!lua name=waited\nredis.register_function('one', function() return 1 end)";
+            assertThat(client.call("FUNCTION", "LOAD", library)).isEqualTo("waited");
+            assertThat(client.call("WAIT", "2", "50")).isIn(0L, 1L);
+        }
+    }
+
+    @Test
     void waitaofCountsLocalAndReplicaFsyncs() throws Exception {
         try (RespClient client = new RespClient(primary.respPort())) {
             client.call("SET", "k", "0");

@@ -429,6 +429,8 @@ public final class ReplyScheduler {
                 reply.abandon();
                 return;
             }
+            // The work may have written system records, such as accounts, through another accessor.
+            access.holdReplyForSystemRecordWrites();
             try (var _ = RequestLoggingContext.of(reply)) {
                 if (failure == null) {
                     resultWriter.accept(value);

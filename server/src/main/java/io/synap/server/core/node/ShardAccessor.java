@@ -1133,6 +1133,11 @@ public final class ShardAccessor {
         walPositions.observe(shard);
     }
 
+    /** As {@link #holdReplyForShardWrites}, for the completed writes of {@link SystemRecordService}. */
+    public void holdReplyForSystemRecordWrites() {
+        walPositions.adoptSystemRecordPosition();
+    }
+
     /** As {@link #lastWritePosition}, and requests a sync of the log under every fsync policy. */
     public long requestSyncOfLastWrite() {
         var _ = walPositions.sync();

@@ -68,6 +68,8 @@ public final class SystemRecordService implements AutoCloseable {
     /** The thread of the executor while it waits for an fsync, so that other fsyncs do not wake it. */
     private volatile @Nullable Thread threadAwaitingSync;
 
+    private volatile long lastWritePosition;
+
     // Used only on the executor's thread.
     private @Nullable ShardAccessor access;
     private final OperationBatch encodeBuffer = new OperationBatch();
@@ -130,6 +132,14 @@ public final class SystemRecordService implements AutoCloseable {
         return submitWrite(new SystemRecordOperation.Remove(encodeName(name), expectedVersion));
     }
 
+    /**
+     * The log position of the last completed write; 0 for none. A client that has asked for an fsync or for replicas must
+     * wait for it, because this service writes on its behalf.
+     */
+    public long lastWritePosition() {
+        return lastWritePosition;
+    }
+
     private static Bytes encodeName(String name) {
         Bytes bytes = Bytes.utf8(name);
         if (bytes.length() == 0 || bytes.length() > NAME_BYTES_MAX) {
@@ -180,6 +190,7 @@ public final class SystemRecordService implements AutoCloseable {
         long version = outcome.version();
         accessor.endBatch();
         awaitSync(accessor.takeAwaitedPosition());
+        lastWritePosition = accessor.lastWritePosition();
         callListeners();
         if (rejection != null) {
             throw rejection == ErrorCode.VERSION_MISMATCH

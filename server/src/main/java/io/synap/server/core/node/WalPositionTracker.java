@@ -58,6 +58,11 @@ final class WalPositionTracker {
         lastWritePosition = Math.max(lastWritePosition, node.appendedPosition(shard));
     }
 
+    /** Treats the last write of a system record as this accessor's own write. */
+    void adoptSystemRecordPosition() {
+        lastWritePosition = Math.max(lastWritePosition, node.records().lastWritePosition());
+    }
+
     /** Records that the results of this batch depend on the state of a shard. */
     void observe(int shard) {
         if (repliesAwaitSync) {

@@ -56,6 +56,8 @@ public final class RespBlockReasons {
     private int reasons;
     private boolean yieldedToWaiters;
     private volatile @Nullable SuspendedCommand suspension;
+    /** The log position of the last system record when the suspension began. */
+    private long systemRecordPosition;
 
     RespBlockReasons(RespConnection connection, EventExecutor eventLoop) {
         this.connection = connection;
@@ -179,6 +181,7 @@ public final class RespBlockReasons {
         SuspendedCommand started = new SuspendedCommand(connection, eventLoop);
         connection.client().authState().noteSubscriptionOrWait();
         suspension = started;
+        systemRecordPosition = connection.loop().node().records().lastWritePosition();
         add(SUSPENDED);
         return started;
     }
@@ -194,6 +197,17 @@ public final class RespBlockReasons {
             suspension = null;
             remove(SUSPENDED | LOGGING_IN | CHANGING_ACCOUNTS);
             ended.end();
+            adoptSystemRecordWrites();
+        }
+    }
+
+    /** Makes WAIT and WAITAOF cover the system records, such as accounts, that the suspended command may have written. */
+    private void adoptSystemRecordWrites() {
+        long position = connection.loop().node().records().lastWritePosition();
+        if (position != systemRecordPosition && position > connection.client().lastWritePosition()) {
+            connection.client().recordWrite(position);
+            // WAITAOF requests its fsync through the accessor.
+            connection.loop().access().holdReplyForSystemRecordWrites();
         }
     }
 
