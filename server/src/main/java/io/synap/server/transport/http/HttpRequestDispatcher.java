@@ -324,9 +324,9 @@ final class HttpRequestDispatcher {
         }
         if (!isRead) {
             WriteRequestHeaders.check(exchange, route);
-            if (!route.isPublic()) {
-                exchange.durability = WriteRequestHeaders.durability(exchange);
-            }
+        }
+        if (route.isMutating() && !route.isPublic()) {
+            exchange.durability = WriteRequestHeaders.durability(exchange);
         }
         return true;
     }
