@@ -116,6 +116,23 @@ final class SimulatedFile implements FileHandle {
             return all;
         }
 
+        void trimZeros(long keptBytes) {
+            size = Math.min(size, (sectors.isEmpty() ? 0 : (sectors.lastKey() + 1) * SECTOR) + keptBytes);
+        }
+
+        Content copySynced() {
+            Content copy = new Content();
+            byte[] zeros = new byte[SECTOR];
+            durable.forEach((number, bytes) -> {
+                if (!Arrays.equals(bytes, zeros)) {
+                    copy.sectors.put(number, bytes);
+                }
+            });
+            copy.size = durableSize;
+            copy.sync();
+            return copy;
+        }
+
         Content copy() {
             Content copy = new Content();
             copy.sectors.putAll(sectors);
@@ -208,6 +225,7 @@ final class SimulatedFile implements FileHandle {
 
     @Override
     public void sync() throws IOException {
+        files.spendSyncLatency();
         synchronized (files) {
             checkWritable();
             files.countWrite();

@@ -6,6 +6,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,7 @@ public final class SimulatedFileStore implements FileStore {
     private long writesUntilCut = Long.MAX_VALUE;
     private boolean syncsSeparately;
     private boolean journalsNames;
+    private volatile long syncLatencyNanos;
 
     @Override
     public synchronized FileHandle create(Path file) throws IOException {
@@ -229,6 +232,11 @@ public final class SimulatedFileStore implements FileStore {
         failingSyncs = files;
     }
 
+    /** From now on, the sync of a file takes this long in real time, and its data is durable only at the end. */
+    public void delaySyncs(Duration latency) {
+        syncLatencyNanos = latency.toNanos();
+    }
+
     /** Cuts the power at the n-th write, sync, rename or deletion from now on. */
     public synchronized void cutPowerAfter(long operations) {
         writesUntilCut = operations;
@@ -307,6 +315,14 @@ public final class SimulatedFileStore implements FileStore {
         return spent;
     }
 
+    void spendSyncLatency() {
+        // The log's writer is unparked by appends, which must not shorten the wait.
+        long end = System.nanoTime() + syncLatencyNanos;
+        for (long left = syncLatencyNanos; left > 0; left = end - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+    }
+
     boolean failsSync(Path file) {
         return failingSyncs.test(file);
     }
@@ -341,6 +357,19 @@ public final class SimulatedFileStore implements FileStore {
 
     public synchronized byte[] content(Path file) {
         return Objects.requireNonNull(names.get(file)).toArray();
+    }
+
+    /** Copies only the durable data to another file system, which is the worst result of a power cut. */
+    public synchronized SimulatedFileStore copySynced() {
+        SimulatedFileStore copy = new SimulatedFileStore();
+        durableNames.forEach((name, content) -> copy.names.put(name, content.copySynced()));
+        copy.durableNames = new TreeMap<>(copy.names);
+        return copy;
+    }
+
+    /** Shortens the zeros at the end of each file of a {@link #copySynced copy}, so that a reader need not check all reserved space. */
+    public synchronized void trimZeros(long keptBytes) {
+        names.values().forEach(content -> content.trimZeros(keptBytes));
     }
 
     /** Copies the current state to another file system. */

@@ -1,0 +1,24 @@
+package io.synap.server.lifecycle.durability;
+
+import io.synap.protocol.command.CommandSpec;
+
+/** The reason why a reply promises that its writes are on disk. */
+enum Promise {
+    /** The server has {@code persistence.fsync: always}. */
+    POLICY,
+    /** The request has {@code durability=fsync}, or WAITAOF follows it. */
+    REQUEST,
+    /** An extension's command waits for the disk under every policy. Only the progress of a job does not. */
+    EXTENSION;
+
+    String fsyncSetting() {
+        return "persistence.fsync=" + (this == POLICY ? "always" : "os");
+    }
+
+    /** To save time, most of the extensions' commands are tested only for their own promise, which is the strongest. */
+    boolean appliesTo(CommandSpec command) {
+        return this == EXTENSION
+                ? PowerCutServer.isOfExtension(command) && !command.name().equals("jobs.report")
+                : !PowerCutServer.isOfExtension(command) || command.name().matches("jobs\\..*|logs.create_project|logs.ingest");
+    }
+}
