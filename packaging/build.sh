@@ -13,6 +13,12 @@ run_test() {
     test_one "$@"
 }
 
+run_mutate() {
+    load single-test
+    load mutate
+    mutate "$@"
+}
+
 run_bench() {
     # With a stale build, the regression guard would pass a change that it has not measured.
     if [[ ${1:-} == guard ]] && is_built && [[ -n $(newer_source) ]]; then

@@ -26,11 +26,13 @@ test_one() {
         -Dtest="$surefire" -Dit.test="$failsafe" -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false \
         -Dsynap.test_logs= -Dsurefire.printSummary -Dfailsafe.printSummary \
         -DforkCount=1 -Dmaven.javadoc.skip "$phase" "$@" || status=$?
-    # Without this record, the next full build compiles every file again.
-    rm -f {.,docs,extensions,integrations,tests}/*/target/maven-status/*/*/*/inputFiles.lst
+    forget_compiled_files
     ((status == 0)) || exit "$status"
     summarize_tests
 }
+
+# Without this record, the next full build compiles every file again.
+forget_compiled_files() { rm -f {.,docs,extensions,integrations,tests}/*/target/maven-status/*/*/*/inputFiles.lst; }
 
 # Maven succeeds even if all tests are skipped, or if no method has the name.
 summarize_tests() {
