@@ -1,0 +1,69 @@
+package io.synap.scripts;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code .ci/nightly} in a repository whose parts {@code release} and {@code overload} only report that they have run. */
+@Tag("ci")
+@Timeout(120)
+final class NightlyScriptTest {
+    private static final String RESUME = ".ci/nightly --resume release overload";
+    private static final String COMMIT = "git add . && git -c user.name=t -c user.email=t@localhost commit -qm change";
+
+    @TempDir
+    Path repository;
+
+    @BeforeEach
+    void createRepository() throws Exception {
+        Files.createDirectory(repository.resolve(".ci"));
+        for (String file : new String[] {".ci/nightly", ".ci/install.sh"}) {
+            Files.copy(Path.of("../..", file), repository.resolve(file));
+        }
+        var _ = run("""
+            git init -q && mkdir tests && echo target >.gitignore
+            echo true >synap
+            echo 'echo ran release' >.ci/release
+            echo 'echo ran overload; exit ${OVERLOAD:-0}' >tests/overload
+            chmod +x synap .ci/nightly .ci/release tests/overload
+            """ + COMMIT);
+    }
+
+    @Test
+    void resumeRunsOnlyThePartsThatHaveNotPassed() throws Exception {
+        assertThat(run("OVERLOAD=1 SEED=7 " + RESUME)).contains("ran release", "ran overload", "exit code 1");
+        String commit = run("git rev-parse --short=12 HEAD").substring(0, 12);
+        assertThat(run(".ci/nightly --status"))
+                .contains(
+                        "release: " + commit + " passed",
+                        "overload: " + commit + " FAILED with SEED=7",
+                        "guard: has not run");
+
+        assertThat(run(RESUME)).contains("ran overload", "exit code 0").doesNotContain("ran release");
+        assertThat(run(RESUME)).contains("exit code 0").doesNotContain("ran ");
+        assertThat(run(".ci/nightly release")).contains("ran release");
+    }
+
+    @Test
+    void resultCountsOnlyForTheSourcesThatItHasTested() throws Exception {
+        for (String change : new String[] {"true", "echo 1 >file", "echo 2 >file", COMMIT, "echo 3 >file"}) {
+            assertThat(run(change + " && " + RESUME)).as(change).contains("ran release", "ran overload");
+        }
+    }
+
+    private String run(String script) throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder("bash", "-c", script);
+        // In a hook of Git, these variables name the checkout.
+        builder.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
+        Process process = builder.directory(repository.toFile()).redirectErrorStream(true).start();
+        return new String(process.getInputStream().readAllBytes(), UTF_8) + "exit code " + process.waitFor();
+    }
+}
