@@ -11,6 +11,7 @@ import io.synap.client.error.InvalidRequestException;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.error.UnavailableException;
 import io.synap.client.transport.Call;
+import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
 import io.synap.client.websocket.ScriptedServer.Script;
 import io.synap.client.wire.Arguments;
@@ -278,6 +279,20 @@ final class LostConnectionTest {
             assertThat(failure(once).code()).isEqualTo("DEADLINE_PASSED");
             assertThat(failure(read).code()).isEqualTo("DEADLINE_PASSED");
             assertThat(server.accepted()).as("the connection itself is well").isEqualTo(1);
+        }
+    }
+
+    @Test
+    void unansweredCallThatRemovesItemsFailsAtItsDeadline() throws Exception {
+        CountDownLatch received = new CountDownLatch(1);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received));
+                WebSocketTransport client = timer.client(server.uri())) {
+            Call.Undo<Value> undo = _ -> call(client, TransportFixtures.WRITE);
+            var pop = new Caller(client, TransportFixtures.DEADLINE, List.of())
+                    .take(TransportFixtures.WRITE, Arguments.none(), Duration.ZERO, WireValue::tree, undo);
+            await(received);
+            timer.expire(TransportFixtures.DEADLINE.multipliedBy(2));
+            assertThat(failure(pop.toCompletableFuture()).code()).isEqualTo("DEADLINE_PASSED");
         }
     }
 

@@ -20,6 +20,14 @@ final class ManualTimer {
                 () -> nanos);
     }
 
+    WebSocketTransport clientWithKey(URI endpoint) {
+        return new WebSocketTransport(
+                TransportFixtures.options(List.of(endpoint), 64, Duration.ofHours(1), () -> "Bearer key"),
+                TransportFixtures.DEADLINE,
+                List.of(),
+                () -> nanos);
+    }
+
     /** Expires the timeouts of this length that have begun, but no later ones. */
     void expire(Duration timeout) {
         set(System.nanoTime() + timeout.toNanos());

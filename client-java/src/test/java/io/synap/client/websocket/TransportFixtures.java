@@ -1,6 +1,7 @@
 package io.synap.client.websocket;
 
 import io.synap.client.error.SynapClientException;
+import io.synap.client.tls.TlsFiles;
 import io.synap.client.transport.Call;
 import io.synap.client.transport.Command;
 import io.synap.client.transport.Transport;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.Assertions;
+import java.util.function.Supplier;
 
 /** Creates transports and calls for tests. Stateless. */
 final class TransportFixtures {
@@ -29,6 +31,11 @@ final class TransportFixtures {
 
     /** Reconnects quickly, and detects a silent connection quickly only if requested. */
     static WebSocketOptions options(List<URI> endpoints, int inFlightMax, Duration silence) {
+        return options(endpoints, inFlightMax, silence, WebSocketOptions.ANONYMOUS);
+    }
+
+    static WebSocketOptions options(
+            List<URI> endpoints, int inFlightMax, Duration silence, Supplier<String> authorization) {
         return new WebSocketOptions(
                 endpoints,
                 CONNECT_TIMEOUT,
@@ -39,7 +46,9 @@ final class TransportFixtures {
                 silence.dividedBy(3),
                 silence,
                 Optional.empty(),
-                CLOSE_MAX);
+                CLOSE_MAX,
+                TlsFiles.NONE,
+                authorization);
     }
 
     static WebSocketTransport of(ScriptedServer server) {
