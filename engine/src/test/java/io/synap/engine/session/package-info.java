@@ -1,0 +1,4 @@
+@NullMarked
+package io.synap.engine.session;
+
+import org.jspecify.annotations.NullMarked;
