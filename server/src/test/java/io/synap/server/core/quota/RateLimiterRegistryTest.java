@@ -27,6 +27,7 @@ final class RateLimiterRegistryTest {
         assertThat(limiter.tryAcquire(RateLimitClass.FREE)).isTrue();
         assertThat(limiter.tryAcquire(RateLimitClass.AI)).isTrue();
         assertThat(limiter.tryAcquire(RateLimitClass.AI)).isFalse();
+        assertThat(limiter.stateHeader(RateLimitClass.AI)).isEqualTo("\"ai\";r=0;t=3600");
     }
 
     @Test
@@ -38,8 +39,19 @@ final class RateLimiterRegistryTest {
             limiters.of("other" + i);
         }
         assertThat(unused.isEvicted()).isTrue();
+        assertThat(used.isEvicted()).isFalse();
         assertThat(limiters.of("used")).isSameAs(used);
         assertThat(limiters.size()).isLessThan(10);
+    }
+
+    @Test
+    void spentAiQuotaIsKeptAlthoughTheGeneralQuotaIsFull() {
+        assertThat(limiters.of("ann").tryAcquire(RateLimitClass.AI)).isTrue();
+        for (int i = 0; i < 100; i++) {
+            limiters.of("other" + i);
+        }
+
+        assertThat(limiters.of("ann").tryAcquire(RateLimitClass.AI)).isFalse();
     }
 
     @Test
