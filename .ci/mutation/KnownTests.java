@@ -48,10 +48,10 @@ public final class KnownTests implements TestPluginFactory, Configuration {
         try {
             return (Files.exists(FILE) ? Files.readAllLines(FILE) : List.<String>of())
                     .stream()
-                    .filter(name -> name.startsWith(prefix))
-                    .map(name -> new EngineDescriptor(UniqueId.parse(name.substring(prefix.length())), name))
-                    .<TestUnit>map(test -> new JUnit5TestUnit(testClass, TestIdentifier.from(test)))
-                    .toList();
+                            .filter(name -> name.startsWith(prefix))
+                            .map(name -> new EngineDescriptor(UniqueId.parse(name.substring(prefix.length())), name))
+                            .<TestUnit>map(test -> new JUnit5TestUnit(testClass, TestIdentifier.from(test)))
+                            .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -79,7 +79,10 @@ public final class KnownTests implements TestPluginFactory, Configuration {
 
     @Override
     public Configuration createTestFrameworkConfiguration(
-            TestGroupConfig groups, ClassByteArraySource source, Collection<String> runners, Collection<String> methods) {
+            TestGroupConfig groups,
+            ClassByteArraySource source,
+            Collection<String> runners,
+            Collection<String> methods) {
         return this;
     }
 

@@ -86,8 +86,9 @@ final class Mutation implements MutationGrouperFactory, TestPrioritiserFactory {
     /** Arguments: the folder with the lists that {@code mutate.sh} writes; the time limit in seconds; the excluded tags. */
     public static void main(String[] arguments) throws IOException {
         Path lists = Path.of(arguments[0]);
-        Mutation mutation = new Mutation(
-                Files.readAllLines(lists.resolve("lines")).stream().map(LineRange::parse).toList());
+        Mutation mutation = new Mutation(Files.readAllLines(lists.resolve("lines")).stream()
+                .map(LineRange::parse)
+                .toList());
         ReportOptions options = mutation.options(lists, arguments[2].split(","));
         // The standard output is for the report, and the standard error for PIT's log.
         System.setOut(System.err);
@@ -115,7 +116,9 @@ final class Mutation implements MutationGrouperFactory, TestPrioritiserFactory {
         List<String> tests = Files.readAllLines(lists.resolve("tests"));
         ReportOptions options = new ReportOptions();
         options.setClassPathElements(classPath);
-        options.setCodePaths(classPath.stream().filter(entry -> entry.endsWith("/target/classes")).toList());
+        options.setCodePaths(classPath.stream()
+                .filter(entry -> entry.endsWith("/target/classes"))
+                .toList());
         options.setSourceDirs(List.of());
         options.setTargetClasses(withNestedClasses(ranges.stream().map(LineRange::source)));
         options.setTargetTests(Glob.toGlobPredicates(withNestedClasses(tests.stream())));
@@ -125,7 +128,9 @@ final class Mutation implements MutationGrouperFactory, TestPrioritiserFactory {
         options.addChildJVMArgs(TEST_JVM_OPTIONS);
         options.setNumberOfThreads(1);
         options.setTimeoutConstant(
-                tests.stream().anyMatch(test -> test.startsWith("server/")) ? SERVER_TIMEOUT_MARGIN_MILLIS : TIMEOUT_MARGIN_MILLIS);
+                tests.stream().anyMatch(test -> test.startsWith("server/"))
+                        ? SERVER_TIMEOUT_MARGIN_MILLIS
+                        : TIMEOUT_MARGIN_MILLIS);
         // A test that writes to the checkout fails in the sandbox.
         options.setSkipFailingTests(true);
         options.setFailWhenNoMutations(false);

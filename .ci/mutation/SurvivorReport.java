@@ -64,7 +64,10 @@ final class SurvivorReport implements MutationResultListenerFactory, MutationRes
                 results.size(),
                 mutants.size(),
                 count(DetectionStatus.KILLED),
-                results.stream().filter(result -> result.getStatus().isDetected()).count() - count(DetectionStatus.KILLED),
+                results.stream()
+                                .filter(result -> result.getStatus().isDetected())
+                                .count()
+                        - count(DetectionStatus.KILLED),
                 count(DetectionStatus.SURVIVED),
                 count(DetectionStatus.NO_COVERAGE));
         return 0;
@@ -90,14 +93,21 @@ final class SurvivorReport implements MutationResultListenerFactory, MutationRes
                 alike.size() > 1 ? " (%d of %d)".formatted(alike.indexOf(mutant) + 1, alike.size()) : "",
                 result.getStatus() == DetectionStatus.NO_COVERAGE
                         ? "not covered"
-                        : "survived %d of %d tests".formatted(mutant.getTestsInOrder().size(), coveringTestCounts.get(mutant)),
+                        : "survived %d of %d tests"
+                                .formatted(mutant.getTestsInOrder().size(), coveringTestCounts.get(mutant)),
                 sourceLine(mutant));
     }
 
     private String sourceLine(MutationDetails mutant) {
-        LineRange range = ranges.stream().filter(each -> each.contains(mutant)).findFirst().orElseThrow();
+        LineRange range = ranges.stream()
+                .filter(each -> each.contains(mutant))
+                .findFirst()
+                .orElseThrow();
         try (Stream<String> lines = Files.lines(Path.of(range.source()))) {
-            return lines.skip(mutant.getLineNumber() - 1L).findFirst().orElse("").strip();
+            return lines.skip(mutant.getLineNumber() - 1L)
+                    .findFirst()
+                    .orElse("")
+                    .strip();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

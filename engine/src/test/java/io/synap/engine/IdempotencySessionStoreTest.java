@@ -183,7 +183,8 @@ final class IdempotencySessionStoreTest {
         store.delete("k");
         try (ShardImage image = store.engine.openImage(shard.index())) {
             byte[] item = read(image);
-            byte[] twice = ByteBuffer.allocate(2 * item.length).put(item).put(item).array();
+            byte[] twice =
+                    ByteBuffer.allocate(2 * item.length).put(item).put(item).array();
             assertThatIllegalStateException()
                     .isThrownBy(() -> digestAfterRestore(image, twice))
                     .withMessageContaining("occurs twice");
@@ -213,7 +214,8 @@ final class IdempotencySessionStoreTest {
     }
 
     private static Operation set(Condition condition) {
-        return new KvOperation.Set(Bytes.utf8("k"), Bytes.utf8(LONGEST_VALUE), EngineFixture.NO_EXPIRY, condition, true);
+        return new KvOperation.Set(
+                Bytes.utf8("k"), Bytes.utf8(LONGEST_VALUE), EngineFixture.NO_EXPIRY, condition, true);
     }
 
     private static Operation request(long number, int part, Operation operation) {

@@ -36,7 +36,8 @@ final class ErrorReplyTest {
             "read", READ, "write", WRITE, "once", ONCE, "optional", Command.inSessionIfSupported("queue.receive"));
 
     private static final Script HEALTHY = wire -> wire.performHandshake().answerAll();
-    private static final Script LOSES_THE_REPLY = wire -> wire.performHandshake().next();
+    private static final Script LOSES_THE_REPLY =
+            wire -> wire.performHandshake().next();
 
     private final ManualTimer timer = new ManualTimer();
 
@@ -150,7 +151,8 @@ final class ErrorReplyTest {
     @Test
     void queuedPinnedCallFailsWhenItsConnectionIsLost() throws Exception {
         CountDownLatch received = new CountDownLatch(1);
-        try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received), ScriptedServerConnection::reset);
+        try (ScriptedServer server =
+                        new ScriptedServer(ScriptedServer.ignoring(received), ScriptedServerConnection::reset);
                 WebSocketTransport client = TransportFixtures.of(server, 1)) {
             WebSocketClientConnection first = awaitConnection(client);
             var _ = call(client, READ);
@@ -181,7 +183,8 @@ final class ErrorReplyTest {
 
     private static OutboundClientCall send(
             WebSocketTransport client, Command command, @Nullable WebSocketClientConnection pinned) {
-        Call<Value> call = new Call<>(command, Arguments.none(), WireValue::tree, System.nanoTime() + DEADLINE.toNanos());
+        Call<Value> call =
+                new Call<>(command, Arguments.none(), WireValue::tree, System.nanoTime() + DEADLINE.toNanos());
         OutboundClientCall clientCall = new OutboundClientCall(call, pinned);
         client.callSender.sendInternal(clientCall);
         return clientCall;

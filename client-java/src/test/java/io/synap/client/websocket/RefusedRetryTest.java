@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Timeout;
 /** A refusal proves that a write was not executed only if no earlier attempt of that write was lost. */
 @Timeout(60)
 final class RefusedRetryTest {
-    private static final Script LOSES_THE_REPLY = wire -> wire.performHandshake().next();
+    private static final Script LOSES_THE_REPLY =
+            wire -> wire.performHandshake().next();
 
     private static final Script ENDS_THE_LOGIN = wire -> {
         wire.fail(wire.performHandshake().next().id(), "UNAUTHENTICATED");
@@ -59,7 +60,8 @@ final class RefusedRetryTest {
 
     @Test
     void writeIsRejectedIfTheConnectHookRefusesItsFirstConnection() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(CLOSES_FOR_THE_HOOK, wire -> wire.performHandshake().answerAll());
+        try (ScriptedServer server = new ScriptedServer(
+                        CLOSES_FOR_THE_HOOK, wire -> wire.performHandshake().answerAll());
                 WebSocketTransport client = TransportFixtures.of(server)) {
             assertThat(failure(call(client, WRITE)).code()).isEqualTo("HOOK_REFUSED");
         }
@@ -68,7 +70,9 @@ final class RefusedRetryTest {
     @Test
     void writeIsRetriedAgainIfTheConnectHookRefusesTheConnectionOfItsRetry() throws Exception {
         try (ScriptedServer server = new ScriptedServer(
-                        LOSES_THE_REPLY, CLOSES_FOR_THE_HOOK, wire -> wire.performHandshake().answerAll());
+                        LOSES_THE_REPLY,
+                        CLOSES_FOR_THE_HOOK,
+                        wire -> wire.performHandshake().answerAll());
                 WebSocketTransport client = TransportFixtures.of(server)) {
             assertThat(result(call(client, WRITE))).isEqualTo("done");
         }

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.assertj.core.api.Assertions;
 import java.util.function.Supplier;
+import org.assertj.core.api.Assertions;
 
 /** Creates transports and calls for tests. Stateless. */
 final class TransportFixtures {

@@ -136,7 +136,8 @@ final class OperationLogTest {
                 node.set(0, "a", new byte[400]);
             }
 
-            long otherAppendersBytes = TestNode.options(FsyncPolicy.ALWAYS).log().reserveBytes();
+            long otherAppendersBytes =
+                    TestNode.options(FsyncPolicy.ALWAYS).log().reserveBytes();
             long spareBytes = remainingBytes(log) - (log.appended() - log.written());
             assertThat(spareBytes).isGreaterThanOrEqualTo(otherAppendersBytes);
             log.step();

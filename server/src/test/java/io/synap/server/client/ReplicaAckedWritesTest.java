@@ -139,7 +139,8 @@ class ReplicaAckedWritesTest {
     void changesOfAccountsAndFunctionsWaitForReplicas() throws Exception {
         try (RespClient client = new RespClient(primary.respPort())) {
             frozen.pause();
-            TestRequest setRole = TestRequest.to(primary.httpPort(), "/api/v1/auth/roles/mailer?replicas=2&replicas_timeout_ms=50")
+            TestRequest setRole = TestRequest.to(
+                            primary.httpPort(), "/api/v1/auth/roles/mailer?replicas=2&replicas_timeout_ms=50")
                     .put("{\"permissions\":[]}");
             assertThat(HTTP.send(setRole).body()).contains("DURABILITY_UNKNOWN");
 

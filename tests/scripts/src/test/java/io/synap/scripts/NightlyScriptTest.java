@@ -63,7 +63,8 @@ final class NightlyScriptTest {
         ProcessBuilder builder = new ProcessBuilder("bash", "-c", script);
         // In a hook of Git, these variables name the checkout.
         builder.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
-        Process process = builder.directory(repository.toFile()).redirectErrorStream(true).start();
+        Process process =
+                builder.directory(repository.toFile()).redirectErrorStream(true).start();
         return new String(process.getInputStream().readAllBytes(), UTF_8) + "exit code " + process.waitFor();
     }
 }

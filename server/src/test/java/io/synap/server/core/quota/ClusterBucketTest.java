@@ -113,7 +113,9 @@ final class ClusterBucketTest {
         RateLimitSettings settings = new RateLimitSettings(RATE, 1, RATE);
 
         assertThat(new RateLimiterRegistry(settings).of("ann").isClusterWide()).isFalse();
-        assertThat(new ClusterQuotas(settings, _ -> CLIENT, () -> 1).limiter("ann").isClusterWide())
+        assertThat(new ClusterQuotas(settings, _ -> CLIENT, () -> 1)
+                        .limiter("ann")
+                        .isClusterWide())
                 .isTrue();
     }
 
@@ -131,6 +133,9 @@ final class ClusterBucketTest {
     }
 
     private static byte[] report(int tokens) {
-        return ByteBuffer.allocate(QuotaLedger.ENTRY_BYTES).putLong(CLIENT).putInt(tokens).array();
+        return ByteBuffer.allocate(QuotaLedger.ENTRY_BYTES)
+                .putLong(CLIENT)
+                .putInt(tokens)
+                .array();
     }
 }

@@ -58,8 +58,10 @@ final class EffectivePermissionsTest {
         "*, news.*, news.*, true",
         "*, news.*, *, false",
     })
-    void patternOfAnApiKeyNeedsTheGrantsOfBothTheKeyAndItsOwner(String ofOwner, String ofKey, String pattern, boolean allowed) {
-        EffectivePermissions key = granted("pubsub:" + ofKey, "read").intersectedWith(granted("pubsub:" + ofOwner, "read"));
+    void patternOfAnApiKeyNeedsTheGrantsOfBothTheKeyAndItsOwner(
+            String ofOwner, String ofKey, String pattern, boolean allowed) {
+        EffectivePermissions key =
+                granted("pubsub:" + ofKey, "read").intersectedWith(granted("pubsub:" + ofOwner, "read"));
 
         assertThat(mayRead(key, pattern)).isEqualTo(allowed);
     }
@@ -126,12 +128,15 @@ final class EffectivePermissionsTest {
         "admin, true, chat.a, true",
         "admin, false, chat.a, false",
     })
-    void onlyABackendReadsTheChannelsOfAGuardedNamespace(String action, boolean mayBeBackend, String channel, boolean allowed) {
+    void onlyABackendReadsTheChannelsOfAGuardedNamespace(
+            String action, boolean mayBeBackend, String channel, boolean allowed) {
         List<PermissionGrant> grants = List.of(
                 PermissionGrant.of("pubsub", List.of("read")), PermissionGrant.of("pubsub:chat.*", List.of(action)));
-        EffectivePermissions permissions = EffectivePermissions.of(grants, "ann").guardedBy(NAMESPACES, mayBeBackend);
+        EffectivePermissions permissions =
+                EffectivePermissions.of(grants, "ann").guardedBy(NAMESPACES, mayBeBackend);
 
-        assertThat(permissions.allows(PermissionDomain.PUBSUB, Permission.READ, channel.getBytes(StandardCharsets.UTF_8)))
+        assertThat(permissions.allows(
+                        PermissionDomain.PUBSUB, Permission.READ, channel.getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo(allowed);
         assertThat(mayRead(permissions, channel + "*")).isEqualTo(allowed);
     }
@@ -139,7 +144,8 @@ final class EffectivePermissionsTest {
     @Test
     void namespaceRestrictsNeitherKeysNorTheBackendOfAllChannels() {
         EffectivePermissions reader = granted("*", "read").guardedBy(NAMESPACES, /* mayBeBackend= */ true);
-        EffectivePermissions backend = granted("pubsub", "read", "admin").guardedBy(NAMESPACES, /* mayBeBackend= */ true);
+        EffectivePermissions backend =
+                granted("pubsub", "read", "admin").guardedBy(NAMESPACES, /* mayBeBackend= */ true);
 
         assertThat(reader.allowsAll(PermissionDomain.KV, Permission.READ)).isTrue();
         assertThat(reader.allowsAll(PermissionDomain.PUBSUB, Permission.READ)).isFalse();
@@ -150,7 +156,8 @@ final class EffectivePermissionsTest {
     void internalRoomsAreProtectedWithoutAnAuditRoom() {
         EffectivePermissions reader = granted("stream", "read").withInternalNamesProtected("");
 
-        assertThat(reader.allows(PermissionDomain.STREAM, Permission.READ, "{logs}:catalogue".getBytes(StandardCharsets.UTF_8)))
+        assertThat(reader.allows(
+                        PermissionDomain.STREAM, Permission.READ, "{logs}:catalogue".getBytes(StandardCharsets.UTF_8)))
                 .isFalse();
     }
 
@@ -175,8 +182,10 @@ final class EffectivePermissionsTest {
 
     @Test
     void wildcardResourceIncludesReplayOnlyForAnAdministrator() {
-        assertThat(granted("*", "write").allowsAny(PermissionDomain.REPLAY, Permission.WRITE)).isFalse();
-        assertThat(granted("*", "write", "admin").allowsAny(PermissionDomain.REPLAY, Permission.WRITE)).isTrue();
+        assertThat(granted("*", "write").allowsAny(PermissionDomain.REPLAY, Permission.WRITE))
+                .isFalse();
+        assertThat(granted("*", "write", "admin").allowsAny(PermissionDomain.REPLAY, Permission.WRITE))
+                .isTrue();
     }
 
     @Test
@@ -189,7 +198,8 @@ final class EffectivePermissionsTest {
                 .extracting(PermissionGrant::resource)
                 .contains("queue", "replay")
                 .doesNotContain("kv", "sessions");
-        assertThat(PermissionGrant.of("sessions", List.of("write")).without(keys)).hasSize(1);
+        assertThat(PermissionGrant.of("sessions", List.of("write")).without(keys))
+                .hasSize(1);
     }
 
     private static Namespace namespace(String prefix, boolean subscribeHook) {

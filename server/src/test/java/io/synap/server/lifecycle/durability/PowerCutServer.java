@@ -55,8 +55,11 @@ final class PowerCutServer implements AutoCloseable {
     private static final List<String> BACKGROUND_NAMES = List.of("synap-audit", "request_", "user_", "feature-level");
 
     /** Of the extensions' rooms and queues, these receive what clients send. */
-    private static final List<String> INTAKE_NAMES =
-            List.of(LogProjectRooms.INPUT, LogProjectRooms.REQUESTS, ReservedNames.PREFIX + "snapshots:", JobStorageNames.PREFIX);
+    private static final List<String> INTAKE_NAMES = List.of(
+            LogProjectRooms.INPUT,
+            LogProjectRooms.REQUESTS,
+            ReservedNames.PREFIX + "snapshots:",
+            JobStorageNames.PREFIX);
 
     private final SynapConfig config;
     private final SimulatedFileStore disk;
@@ -134,8 +137,10 @@ final class PowerCutServer implements AutoCloseable {
             var _ = syncAll();
             var _ = scan(disk.copySynced(), recovered, after, lost);
         }
-        // Apart from the intake, the writes of an extension's command look like those of its workers. At least one must be durable.
-        Predicate<LoggedOperation> mayBeOwn = each -> each.isOwn() || (isOfExtension(command) && command.writes() && each.isOfExtension());
+        // Apart from the intake, the writes of an extension's command look like those of its workers. At least one must
+        // be durable.
+        Predicate<LoggedOperation> mayBeOwn =
+                each -> each.isOwn() || (isOfExtension(command) && command.writes() && each.isOfExtension());
         if (lost.stream().anyMatch(LoggedOperation::isOwn)
                 || (lost.stream().anyMatch(mayBeOwn) && durable.stream().noneMatch(mayBeOwn))) {
             losses.put(description, lost.toString());
@@ -157,12 +162,16 @@ final class PowerCutServer implements AutoCloseable {
 
     /** Reads a log, collects the operations of a range of sequences, and returns the sequences at the log's end. */
     private ShardSequenceVector scan(
-            SimulatedFileStore files, ShardSequenceVector after, ShardSequenceVector upTo, List<LoggedOperation> collected)
+            SimulatedFileStore files,
+            ShardSequenceVector after,
+            ShardSequenceVector upTo,
+            List<LoggedOperation> collected)
             throws IOException {
         Path directory = config.persistence().dir();
         WalRecordVisitor visitor = (shard, sequence, _, operation) -> {
             if (after.get(shard) < sequence && sequence <= upTo.get(shard)) {
-                byte[] name = RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
+                byte[] name = RawMemory.toArray(
+                        EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
                 collected.add(new LoggedOperation(EncodedOperation.type(operation), new String(name, UTF_8)));
             }
         };

@@ -19,6 +19,7 @@ enum Promise {
     boolean appliesTo(CommandSpec command) {
         return this == EXTENSION
                 ? PowerCutServer.isOfExtension(command) && !command.name().equals("jobs.report")
-                : !PowerCutServer.isOfExtension(command) || command.name().matches("jobs\\..*|logs.create_project|logs.ingest");
+                : !PowerCutServer.isOfExtension(command)
+                        || command.name().matches("jobs\\..*|logs.create_project|logs.ingest");
     }
 }

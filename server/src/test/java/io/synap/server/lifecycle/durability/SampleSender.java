@@ -144,12 +144,17 @@ final class SampleSender {
 
     void overRest(String replayTarget) throws Exception {
         Map<String, String> query = promise == Promise.REQUEST ? Map.of("durability", "fsync") : Map.of();
-        List<String> further = REST.replace("NOW", "" + System.currentTimeMillis()).lines().toList();
+        List<String> further =
+                REST.replace("NOW", "" + System.currentTimeMillis()).lines().toList();
         try (RestExamples examples = new RestExamples(server.httpAddress(), KEY, replayTarget)) {
             int number = 0;
             for (OpenApiExample example : RestExamples.allAnd(further)) {
                 CommandSpec command = RestExamples.commandOf(example);
-                String description = "%d: %s %s".formatted(number++, example.route().method(), example.route().template());
+                String description = "%d: %s %s"
+                        .formatted(
+                                number++,
+                                example.route().method(),
+                                example.route().template());
                 if (isSent(command)) {
                     examples.learnIds(
                             example,
@@ -188,7 +193,8 @@ final class SampleSender {
     }
 
     void overProtobufWebSocket() throws Exception {
-        overClient(SynapClient.connect(new ClientOptions().endpoint(server.httpAddress()).key(KEY)));
+        overClient(SynapClient.connect(
+                new ClientOptions().endpoint(server.httpAddress()).key(KEY)));
     }
 
     void inProcess() throws Exception {
@@ -211,7 +217,8 @@ final class SampleSender {
 
     private void sendNamed(NamedTransport transport) throws Exception {
         String keyId = createApiKey();
-        for (String line : Stream.concat(CommandSamples.lines().stream(), NAMED.lines()).toList()) {
+        for (String line :
+                Stream.concat(CommandSamples.lines().stream(), NAMED.lines()).toList()) {
             String[] parts = line.replace("KEY_ID", keyId).split(" ", 2);
             CommandSpec command = CommandCatalogue.find(parts[0]);
             if (command != null && isSent(command)) {
@@ -237,7 +244,8 @@ final class SampleSender {
         try (RawRespConnection other = connectResp();
                 RawRespConnection client = connectResp()) {
             for (List<String> sample : RespCommandSamples.all()) {
-                if (redisCommand(sample.getFirst()).mayWrite() || sample.getFirst().equals("SPUBLISH")) {
+                if (redisCommand(sample.getFirst()).mayWrite()
+                        || sample.getFirst().equals("SPUBLISH")) {
                     Map<String, String> placeholders = RespCommandSamples.restoreData(other);
                     String[] request = sample.stream()
                             .map(each -> placeholders.getOrDefault(each, each))
@@ -265,7 +273,8 @@ final class SampleSender {
         }
     }
 
-    private void checkResp(RawRespConnection client, String name, String description, Callable<String> exchange) throws Exception {
+    private void checkResp(RawRespConnection client, String name, String description, Callable<String> exchange)
+            throws Exception {
         String replies = cutter.send(
                 redisCommand(name),
                 description,
@@ -284,7 +293,8 @@ final class SampleSender {
     }
 
     void overMcp() throws Exception {
-        McpClient mcp = new McpClient("http://" + server.httpAddress() + "/mcp?tools=data", "Authorization", "Bearer " + KEY);
+        McpClient mcp =
+                new McpClient("http://" + server.httpAddress() + "/mcp?tools=data", "Authorization", "Bearer " + KEY);
         List<String> writingTools = mcp.ask("tools/list", Map.of())
                 .at("/result/tools")
                 .valueStream()
@@ -309,8 +319,12 @@ final class SampleSender {
         long nowNanos = System.currentTimeMillis() * 1_000_000;
         ByteString span = UnknownFieldSet.newBuilder()
                 .addField(6, UnknownFieldSet.Field.newBuilder().addVarint(2).build())
-                .addField(7, UnknownFieldSet.Field.newBuilder().addFixed64(nowNanos).build())
-                .addField(8, UnknownFieldSet.Field.newBuilder().addFixed64(nowNanos).build())
+                .addField(
+                        7,
+                        UnknownFieldSet.Field.newBuilder().addFixed64(nowNanos).build())
+                .addField(
+                        8,
+                        UnknownFieldSet.Field.newBuilder().addFixed64(nowNanos).build())
                 .build()
                 .toByteString()
                 .concat(spanAttribute("http.method", "GET"))
@@ -320,23 +334,30 @@ final class SampleSender {
                 "trace.v1.TraceService", nested(span, 1, 2, 2));
         Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
         try {
-            HttpClient client = vertx.createHttpClient(
-                    new HttpClientOptions().setProtocolVersion(HttpVersion.HTTP_2).setHttp2ClearTextUpgrade(false));
+            HttpClient client = vertx.createHttpClient(new HttpClientOptions()
+                    .setProtocolVersion(HttpVersion.HTTP_2)
+                    .setHttp2ClearTextUpgrade(false));
             for (int round = 0; round < 2; round++) {
                 for (Map.Entry<String, ByteString> export : exports.entrySet()) {
-                    CommandSpec command = CommandCatalogue.get(export.getKey().startsWith("logs") ? "logs.otlp" : "monitor.otlp");
+                    CommandSpec command =
+                            CommandCatalogue.get(export.getKey().startsWith("logs") ? "logs.otlp" : "monitor.otlp");
                     Buffer frame = Buffer.buffer()
                             .appendByte((byte) 0)
                             .appendInt(export.getValue().size())
                             .appendBytes(export.getValue().toByteArray());
                     String path = "/opentelemetry.proto.collector." + export.getKey() + "/Export";
-                    Buffer reply = cutter.send(command, round + ": " + path, () -> client.request(HttpMethod.POST, port, "127.0.0.1", path)
-                            .compose(request -> request.putHeader("content-type", "application/grpc")
-                                    .putHeader("authorization", "Bearer " + KEY)
-                                    .send(frame)
-                                    .compose(response -> response.body()))
-                            .await());
-                    assertThat(reply.getBytes()).as("an empty response, which rejects nothing").isEqualTo(new byte[5]);
+                    Buffer reply = cutter.send(
+                            command,
+                            round + ": " + path,
+                            () -> client.request(HttpMethod.POST, port, "127.0.0.1", path)
+                                    .compose(request -> request.putHeader("content-type", "application/grpc")
+                                            .putHeader("authorization", "Bearer " + KEY)
+                                            .send(frame)
+                                            .compose(response -> response.body()))
+                                    .await());
+                    assertThat(reply.getBytes())
+                            .as("an empty response, which rejects nothing")
+                            .isEqualTo(new byte[5]);
                 }
             }
         } finally {
@@ -355,7 +376,9 @@ final class SampleSender {
             wrapped = UnknownFieldSet.newBuilder()
                     .addField(
                             fieldNumbers[i],
-                            UnknownFieldSet.Field.newBuilder().addLengthDelimited(wrapped).build())
+                            UnknownFieldSet.Field.newBuilder()
+                                    .addLengthDelimited(wrapped)
+                                    .build())
                     .build()
                     .toByteString();
         }

@@ -40,7 +40,8 @@ final class ServerPowerCutTest {
             "script.(script|load|exists|flush|kill)", "the script cache is only in memory",
             "queue.subscribe", "its deliveries are events, and not its reply",
             "logs.bulk_info|logs.test_ai|replay.send", "it only answers a probe, or calls another server",
-            "logs.(redrive|purge_dead)_notifications", "it needs a dead notification, and then executes a command on a queue",
+            "logs.(redrive|purge_dead)_notifications",
+                    "it needs a dead notification, and then executes a command on a queue",
             "benchmark.(start|cancel)", "it controls a measurement that takes seconds");
 
     /** A timer's write can fall between a request's last write and its reply. It does not hit the same request in each attempt. */
@@ -68,7 +69,8 @@ final class ServerPowerCutTest {
                     command -> !command.routes().isEmpty(),
                     sender -> sender.overRest(target),
                     "replay.allowed_hosts=['" + target + "']",
-                    "logs.ai.providers={local: {type: compatible, model: llama3.2, url: '" + FakeAiProvider.url("compatible") + "'}}");
+                    "logs.ai.providers={local: {type: compatible, model: llama3.2, url: '"
+                            + FakeAiProvider.url("compatible") + "'}}");
         }
     }
 
@@ -112,13 +114,20 @@ final class ServerPowerCutTest {
 
     @Test
     void mcpTools() throws Exception {
-        check(Promise.POLICY, command -> command.name().matches("kv.set|queue.ack|stream.publish"), SampleSender::overMcp);
+        check(
+                Promise.POLICY,
+                command -> command.name().matches("kv.set|queue.ack|stream.publish"),
+                SampleSender::overMcp);
     }
 
     @Test
     void otlpOverGrpc() throws Exception {
         int port = TestPorts.free();
-        check(Promise.EXTENSION, command -> command.name().contains("otlp"), sender -> sender.overGrpc(port), "http.grpc_port=" + port);
+        check(
+                Promise.EXTENSION,
+                command -> command.name().contains("otlp"),
+                sender -> sender.overGrpc(port),
+                "http.grpc_port=" + port);
     }
 
     @ParameterizedTest
@@ -130,7 +139,8 @@ final class ServerPowerCutTest {
         """)
     void restartedServerHasWhatWasAcknowledged(String write, String read, String expected) throws Exception {
         try (TestHttpClient http = new TestHttpClient();
-                PowerCutServer first = PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.fsyncSetting())) {
+                PowerCutServer first =
+                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.fsyncSetting())) {
             var _ = http.ask(first.server(), KEY, "POST /api/v1/jobs {\"type\":\"mail\",\"handler\":\"worker\"}");
             var _ = http.ask(first.server(), KEY, "POST /api/v1/projects {\"id\":\"till\"}");
             var _ = http.ask(first.server(), KEY, "PUT /api/v1/kv/unsynced draft");
@@ -140,7 +150,8 @@ final class ServerPowerCutTest {
                 assertThat(reply.has("http_status")).as("%s", reply).isFalse();
                 if (read.endsWith("/logs")) {
                     // The worker parses the lines after the start.
-                    Eventually.holds(() -> http.ask(second.server(), KEY, read).toString().contains(expected));
+                    Eventually.holds(() ->
+                            http.ask(second.server(), KEY, read).toString().contains(expected));
                 }
                 assertThat(http.ask(second.server(), KEY, read).toString()).contains(expected);
             }
@@ -150,15 +161,20 @@ final class ServerPowerCutTest {
     @Test
     void writeWithoutAPromiseIsFoundToBeLost() throws Exception {
         try (TestHttpClient http = new TestHttpClient();
-                PowerCutServer server = PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.fsyncSetting())) {
-            var _ = server.send(CommandCatalogue.get("kv.set"), "a plain write", () -> http.ask(server.server(), KEY, "PUT /api/v1/kv/k v"));
+                PowerCutServer server =
+                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.fsyncSetting())) {
+            var _ = server.send(
+                    CommandCatalogue.get("kv.set"),
+                    "a plain write",
+                    () -> http.ask(server.server(), KEY, "PUT /api/v1/kv/k v"));
 
             assertThat(server.losses()).containsOnlyKeys("a plain write");
         }
     }
 
     /** @param isReachable selects the commands that the scenario's transport has */
-    private void check(Promise promise, Predicate<CommandSpec> isReachable, Scenario scenario, String... settings) throws Exception {
+    private void check(Promise promise, Predicate<CommandSpec> isReachable, Scenario scenario, String... settings)
+            throws Exception {
         List<CommandSpec> untested = CommandCatalogue.ALL.stream()
                 .filter(command -> command.mayWrite() && isReachable.test(command) && promise.appliesTo(command))
                 .filter(command -> STORE_NOTHING.keySet().stream().noneMatch(command.name()::matches))
@@ -181,7 +197,8 @@ final class ServerPowerCutTest {
                 .isEmpty();
     }
 
-    private PowerCutServer run(Promise promise, Duration fsyncLatency, Scenario scenario, String... settings) throws Exception {
+    private PowerCutServer run(Promise promise, Duration fsyncLatency, Scenario scenario, String... settings)
+            throws Exception {
         String[] all = Arrays.copyOf(settings, settings.length + 1);
         all[settings.length] = promise.fsyncSetting();
         try (PowerCutServer server = PowerCutServer.start(folder, fsyncLatency, all)) {

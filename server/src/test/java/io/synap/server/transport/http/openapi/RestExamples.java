@@ -28,12 +28,13 @@ public final class RestExamples implements AutoCloseable {
 
     /** The examples that need no further server, and then further requests in the form {@code METHOD TARGET BODY}. */
     public static List<OpenApiExample> allAnd(List<String> requests) {
-        List<String> lines =
-                requests.stream().flatMap(line -> Stream.of("> " + line, "< 200")).toList();
+        List<String> lines = requests.stream()
+                .flatMap(line -> Stream.of("> " + line, "< 200"))
+                .toList();
         return Stream.concat(
                         OpenApiExample.FILES.stream()
-.filter(file -> !file.matches(".*(replication|cluster)"))
-.flatMap(file -> OpenApiTextSection.read(file).stream()),
+                                .filter(file -> !file.matches(".*(replication|cluster)"))
+                                .flatMap(file -> OpenApiTextSection.read(file).stream()),
                         Stream.of(new OpenApiTextSection("", "", lines)))
                 .flatMap(section -> OpenApiExample.of(section, ROUTES).stream())
                 .toList();
