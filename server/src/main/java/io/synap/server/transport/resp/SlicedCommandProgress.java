@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +12,12 @@ import org.jspecify.annotations.Nullable;
 public final class SlicedCommandProgress {
     /** The clock is read once per this number of steps, so never for short commands. */
     private static final int STEPS_PER_CLOCK_READ = 64;
+
+    /** How much a slice may add to the partial reply, because the buffer budget is checked only between slices. */
+    private static final int SLICE_REPLY_BYTES_MAX = 1 << 20;
+
+    /** The size of the partial reply at which the slice ends. The first slice runs even if memory is low. */
+    private long partialReplyBytesMax = ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES;
 
     private int nextArgument = 1;
     private long total;
@@ -81,8 +88,11 @@ public final class SlicedCommandProgress {
         return results == null ? 0 : results.bytes();
     }
 
-    /** Counts steps of about a microsecond each. Returns whether the slice has used its time. */
+    /** Counts steps of about a microsecond each. Returns whether the slice has used its time or its memory. */
     boolean isSliceOver(int addedSteps) {
+        if (partialReplyBytes() > partialReplyBytesMax) {
+            return true;
+        }
         int before = steps / STEPS_PER_CLOCK_READ;
         steps += addedSteps;
         if (steps / STEPS_PER_CLOCK_READ == before) {
@@ -97,6 +107,7 @@ public final class SlicedCommandProgress {
 
     /** Ends a slice that is followed by another. */
     void endSlice() {
+        partialReplyBytesMax = partialReplyBytes() + SLICE_REPLY_BYTES_MAX;
         if (sliceStartNanos != 0) {
             elapsedNanos += System.nanoTime() - sliceStartNanos;
         }

@@ -105,6 +105,28 @@ class SlowClientTest {
         }
     }
 
+    /** Each reply has 8 MB, of which one time slice could copy several. */
+    @Test
+    void unreadRepliesOfSlicedCommandsStayNearTheBudget() throws Exception {
+        try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            assertThat(other.call("SET", "a", "v".repeat(4_000))).isEqualTo("+OK\r\n");
+            long before = RespTestServer.allocatedBufferBytes();
+            List<RawRespConnection> slow = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                RawRespConnection each = new RawRespConnection(server.port(), 4 * 1024);
+                each.send("MGET" + " a".repeat(2_000) + "\r\n");
+                slow.add(each);
+                assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+            }
+            assertThat(RespTestServer.allocatedBufferBytes() - before).isLessThan(48L * 1024 * 1024);
+            for (RawRespConnection each : slow) {
+                each.close();
+            }
+            awaitBuffersAtMost(server, 0);
+        }
+    }
+
     @Test
     void clientThatStopsReadingIsClosedAfterStallTimeout() throws Exception {
         try (RespTestServer server =
