@@ -84,7 +84,17 @@ public final class ReplicatedSettingsStore {
         });
         liveSettings.setReplicator(changes -> {
             long beginNanos = node.scheduler().nanoTime();
-            return sync.rpc().start(RequestEffects.NONE, _ -> commitDirectChanges(sync, changes, beginNanos));
+            // The settings do not know their request, so this job reports its own outcome.
+            RequestEffects effects = new RequestEffects();
+            return sync.rpc().start(effects, _ -> {
+                try {
+                    return commitDirectChanges(sync, changes, beginNanos);
+                } catch (InterruptedException e) {
+                    throw effects.errorToReport(new SynapException(ErrorCode.SHUTTING_DOWN), /* isMember= */ true);
+                } catch (SynapException e) {
+                    throw effects.errorToReport(e, /* isMember= */ true);
+                }
+            });
         });
     }
 

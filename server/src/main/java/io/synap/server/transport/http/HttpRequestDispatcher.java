@@ -325,7 +325,9 @@ final class HttpRequestDispatcher {
         if (!isRead) {
             WriteRequestHeaders.check(exchange, route);
         }
-        if (route.isMutating() && !route.isPublic()) {
+        // A GET can consume a message. A subscription has no single reply that could wait for a write.
+        boolean repliesToWrite = !isRead || (route.isMutating() && !route.media().contains("text/event-stream"));
+        if (repliesToWrite && !route.isPublic()) {
             exchange.durability = WriteRequestHeaders.durability(exchange);
         }
         return true;

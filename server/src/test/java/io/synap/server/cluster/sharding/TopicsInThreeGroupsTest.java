@@ -106,7 +106,7 @@ class TopicsInThreeGroupsTest {
         groups.stop(3);
         Eventually.until(() -> groups.node(1).groups().leader(3) == null);
 
-        assertThat(cluster.request(2, "DELETE", "/topics/large", "")).contains("NO_LEADER", "nothing has changed");
+        assertThat(cluster.request(2, "DELETE", "/topics/large", "")).contains("NO_LEADER");
 
         for (int i = 0; i < PARTITIONS; i++) {
             assertThat(cluster.ok(1, "POST", "/topics/large/events", "{'event':'e','data':1}")

@@ -83,7 +83,7 @@ final class MatrixRowRunner implements AutoCloseable {
         }
         JsonNode reply = send(step, client);
         if (client.topology().has(Topology.UNKNOWN_OUTCOME)
-                && reply.path("refusal").asText().contains("has moved during the request")) {
+                && reply.path("refusal").asText().contains("may have been executed, in whole or in part")) {
             // The retry sets the variables. It may be refused as a duplicate, so the later steps check the effect.
             var _ = passes(step, send(step, client));
         } else {

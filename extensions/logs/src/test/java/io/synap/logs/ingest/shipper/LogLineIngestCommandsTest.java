@@ -9,6 +9,8 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -27,6 +29,12 @@ class LogLineIngestCommandsTest {
 
         @Override
         public void publishCompletion(String type, boolean succeeded, Map<String, Object> data) {}
+
+        /** Stands for a request that has stored some of its lines. */
+        @Override
+        public SynapException errorToReport(SynapException error) {
+            return new SynapException(ErrorCode.LEADER_LOST, "it may have been executed: " + error.code());
+        }
     };
 
     @Test
@@ -46,7 +54,7 @@ class LogLineIngestCommandsTest {
 
             assertThat(reply.status()).isEqualTo(503);
             assertThat(reply.headers()).containsKey("Retry-After");
-            assertThat(UTF_8.decode(reply.body()).toString()).contains("may have been executed");
+            assertThat(UTF_8.decode(reply.body()).toString()).contains("may have been executed: SHARD_MOVING");
         }
     }
 }
