@@ -326,7 +326,8 @@ final class HttpRequestDispatcher {
             WriteRequestHeaders.check(exchange, route);
         }
         // A GET can consume a message. A subscription has no single reply that could wait for a write.
-        boolean repliesToWrite = !isRead || (route.isMutating() && !route.media().contains("text/event-stream"));
+        boolean repliesToWrite =
+                !isRead || (route.isMutating() && !route.media().contains("text/event-stream"));
         if (repliesToWrite && !route.isPublic()) {
             exchange.durability = WriteRequestHeaders.durability(exchange);
         }

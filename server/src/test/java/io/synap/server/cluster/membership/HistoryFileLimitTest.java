@@ -41,11 +41,15 @@ final class HistoryFileLimitTest {
         FileStore small =
                 MethodOverride.of(FileStore.class, new DiskFileStore(), "totalBytes", (_, _) -> (long) FILES_MAX << 15);
         FileStore files = MethodOverride.of(FileStore.class, small, "create", (arguments, real) -> {
-            if (arguments[0].toString().matches(".*/\\d+\\.writing")) {
-                snapshotLock.lock();
+            if (!arguments[0].toString().matches(".*/\\d+\\.writing")) {
+                return real.call();
+            }
+            snapshotLock.lock();
+            try {
+                return real.call();
+            } finally {
                 snapshotLock.unlock();
             }
-            return real.call();
         });
         return ServerInternals.startWith(config, files, RaftProvider.RATIS);
     }

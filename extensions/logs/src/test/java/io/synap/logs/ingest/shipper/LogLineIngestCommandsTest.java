@@ -30,7 +30,7 @@ class LogLineIngestCommandsTest {
         @Override
         public void publishCompletion(String type, boolean succeeded, Map<String, Object> data) {}
 
-        /** Stands for a request that has stored some of its lines. */
+        // It stands for a request that has stored some of its lines.
         @Override
         public SynapException errorToReport(SynapException error) {
             return new SynapException(ErrorCode.LEADER_LOST, "it may have been executed: " + error.code());
