@@ -8,6 +8,7 @@ import io.synap.bench.broker.SynapQueueBenchClient;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.load.BenchRespRequest;
 import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.SynapLauncher;
@@ -67,21 +68,22 @@ public record QueueMemoryBenchmark(String id) implements BenchmarkScenario {
     }
 
     private static void fillManyQueues(BenchServer server, long queues) throws IOException, InterruptedException {
-        String publish = server.name().equals(SynapLauncher.NAME) ? "QPUBLISH" : "RPUSH";
+        boolean isSynap = server.name().equals(SynapLauncher.NAME);
         byte[] payload = BenchmarkPayload.copy();
         try (BenchRespClient connection = server.connect()) {
+            BenchRespRequest request = connection.request();
             for (long first = 0; first < queues; first += PIPELINE) {
                 long end = Math.min(first + PIPELINE, queues);
                 for (long queue = first; queue < end; queue++) {
-                    connection
-                            .request()
-                            .begin(3)
-                            .argument(publish)
-                            .argument("queue:" + queue)
-                            .argument(payload);
+                    String name = "queue:" + queue;
+                    if (isSynap) {
+                        request.command("QCREATE", name);
+                    }
+                    request.begin(3).argument(isSynap ? "QPUBLISH" : "RPUSH");
+                    request.argument(name).argument(payload);
                 }
                 connection.send();
-                for (long queue = first; queue < end; queue++) {
+                for (long reply = 0; reply < (end - first) * (isSynap ? 2 : 1); reply++) {
                     connection.skipReply();
                 }
             }

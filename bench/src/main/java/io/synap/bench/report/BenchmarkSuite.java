@@ -60,7 +60,8 @@ public enum BenchmarkSuite {
         """),
     MEMORY("Benchmarks: memory and eviction", """
         - *Growth* is `VmRSS` three seconds after the load, minus that of the same server three seconds after its start.
-          For Synap it includes the JIT compiler and the heap, and what the start has freed is returned to the kernel first. Each figure is one sample. The peers have their defaults, so they do not defragment.
+          For Synap it includes the JIT compiler and the heap, and its periodic trim of the C library's heap runs before
+          both readings. Each figure is one sample. The peers have their defaults, so they do not defragment.
         - The rows **-no-thp** disable transparent huge pages for the servers, with `prctl`. The others use the machine's mode.
         - **values**: fresh servers without persistence get the same strings, spread evenly over the databases (DB). Sizes are
           log-normal with σ = 1.5, up to 1 MiB. The title has their sum. *Filled* has a median of 700 bytes. *Larger* then
