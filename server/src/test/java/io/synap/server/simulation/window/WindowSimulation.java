@@ -69,7 +69,8 @@ public final class WindowSimulation {
         cluster.awaitReady(BOOTSTRAP_TIMEOUT);
         var _ = MigrationOperator.joinGroups(deployment);
         invariants.start();
-        boolean hasWorkloads = Math.floorMod(seed, 5) >= 3;
+        boolean hasWorkloads =
+                Math.floorMod(seed, 5) >= 3 && !deployment.workloads().flushes();
         if (hasWorkloads) {
             deployment.workloads().start();
         }

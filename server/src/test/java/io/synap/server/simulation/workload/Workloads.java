@@ -56,6 +56,11 @@ public final class Workloads {
         include(30, () -> new PubSubWorkload(context));
     }
 
+    /** Whether the clients flush all keys, including those of other writers. */
+    public boolean flushes() {
+        return workloads.stream().anyMatch(FlushWorkload.class::isInstance);
+    }
+
     private void include(int percent, Supplier<Workload> workload) {
         if (context.random.nextInt(100) < percent) {
             workloads.add(workload.get());
