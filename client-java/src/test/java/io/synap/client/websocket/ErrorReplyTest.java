@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which error replies the client passes on, and which it answers with a retry. */
+/** Tests which error replies the client reports to its caller, and which it answers with a retry. */
 @Timeout(60)
 final class ErrorReplyTest {
     private static final Map<String, Command> COMMANDS = Map.of(
@@ -43,7 +43,7 @@ final class ErrorReplyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"OVERLOADED", "UNAUTHENTICATED", "READ_ONLY"})
-    void errorOfAFirstAttemptIsPassedOnWithoutCredentialsOrAnotherEndpoint(String code) throws Exception {
+    void errorOfAFirstAttemptIsReportedWithoutCredentialsOrAnotherEndpoint(String code) throws Exception {
         try (ScriptedServer server = new ScriptedServer(failing(code), HEALTHY);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             OutboundClientCall sent = send(client, WRITE, null);
@@ -63,7 +63,7 @@ final class ErrorReplyTest {
 
     @ParameterizedTest
     @CsvSource({"write, WRONG_TYPE", "once, READ_ONLY"})
-    void errorIsPassedOnAlthoughThereIsAnotherEndpoint(String command, String code) throws Exception {
+    void errorIsReportedAlthoughThereIsAnotherEndpoint(String command, String code) throws Exception {
         try (ScriptedServer first = new ScriptedServer(failing(code));
                 ScriptedServer second = new ScriptedServer(HEALTHY);
                 WebSocketTransport client = timer.client(first.uri(), second.uri())) {

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * writes by the entropy of the sources' shares. That is at least 1 if no share exceeds a half, and 0.72 if none exceeds
  * four fifths. From the smallest file to {@link #MERGED_BYTES_MAX}, the potential rises by 11.4. A removed byte
  * also lowers the potential of the rest of its file, by up to 1.45 in all. So merges write at most 13 times the sealed
- * bytes if they are lazy, and 18 times if they are eager. A copy of a room counts as sealed anew.
+ * bytes if they are lazy, and 18 times if they are eager. A copy of a room counts as sealed again.
  */
 public enum HistoryMergePolicy {
     /** Writes less, and leaves a room up to about ten small files. */

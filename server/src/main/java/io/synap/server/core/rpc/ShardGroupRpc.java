@@ -35,7 +35,7 @@ public record ShardGroupRpc<Q, R>(
         NONE,
         /** An attempt that gets no response may have changed something. */
         WRITE,
-        /** As WRITE, and the handler validates each attempt anew. The rejection of a retry says nothing about the original. */
+        /** As WRITE, and the handler validates each attempt again. The rejection of a retry says nothing about the original. */
         VALIDATED_WRITE,
         /** As WRITE, and a retry completes the change that an earlier attempt has begun. */
         RESUMABLE_WRITE
