@@ -302,6 +302,19 @@ describe('an ordered worker', () => {
     expect(await synap.command('group.stats', { group: topic })).toMatchObject({ lag: 0, member_count: 0 });
   });
 
+  test('commits the event whose handler succeeds while the worker closes', async () => {
+    const [synap, room, started, finish] = [client(), name(), gate(), gate()];
+    await synap.rooms.create(room);
+    await synap.rooms.publishAll(room, [{ data: 'slow' }]);
+    await synap.groups.createExclusive(room, { room });
+    const worker = synap.groups.orderedWorker(room, () => (started.open(), finish.opened));
+    await started.opened;
+    const closed = worker.close();
+    finish.open();
+    await closed;
+    expect(await synap.command('group.offsets', { group: room })).toMatchObject({ offsets: [{ offset: 1 }] });
+  });
+
   test('retries the event of a hung handler before later ones', async () => {
     const [synap, room] = [client(), name()];
     await synap.rooms.create(room);

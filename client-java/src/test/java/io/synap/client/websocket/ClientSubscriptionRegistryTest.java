@@ -413,6 +413,27 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
+    void reconnectAfterTheLastChangeEventOfAWriteSkipsNoChangeOfTheNextWrite() throws Exception {
+        AtomicInteger connections = new AtomicInteger();
+        Script oneWrite = wire -> {
+            String name = name(subscribed(wire.performHandshake()));
+            int connection = connections.incrementAndGet();
+            wire.event(name, "change", "", "");
+            wire.event(name, "change", Integer.toString(connection), "");
+            if (connection > 1) {
+                wire.answerAll();
+            }
+        };
+        Heard heard = new Heard();
+        try (ScriptedServer server = new ScriptedServer(oneWrite);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            var _ = client.open(ROOM, heard);
+            heard.tells("opened", "change -", "change 1", "interrupted");
+            heard.tells("opened", "change -", "change 2");
+        }
+    }
+
+    @Test
     void tenThousandSubscriptionsResubscribeInBoundedBatches() throws Exception {
         int feeds = 10_000;
         AtomicInteger most = new AtomicInteger();

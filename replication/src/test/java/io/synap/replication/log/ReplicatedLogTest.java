@@ -298,6 +298,19 @@ final class ReplicatedLogTest {
         awaitTrue(this::isLeased);
     }
 
+    /** The followers count the lease from their receipt of the entry, which can be long before the leader sees the commit. */
+    @Test
+    void entryThatIsCommittedAfterTheLeaseDurationGivesNoLease() throws InterruptedException {
+        var _ = leader.write(1, "a", 10);
+        byte[] entry = next();
+        long proposedBefore = System.nanoTime();
+        awaitTrue(() -> System.nanoTime() - proposedBefore > ReplicatedLog.LEASE_NANOS_MAX);
+
+        leader.agree(TERM, entry);
+
+        assertThat(leader.log.readBarrier()).isGreaterThan(leader.log.synced());
+    }
+
     @Test
     void leadershipTransferDisablesLeaseReadsForRestOfTerm() throws Exception {
         agreeUntil(leader.write(1, "a", 10));

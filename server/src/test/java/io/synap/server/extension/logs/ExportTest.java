@@ -183,6 +183,18 @@ class ExportTest {
         assertThat(get(path + "&redact=true").text()).contains("login").doesNotContain("hunter2", "10.1.2.3");
     }
 
+    @Test
+    void redactionHidesAPasswordThatAnEarlierRecordHasInAHarmlessAttribute() {
+        upload("""
+            {"msg":"lookup","user":"svc-4711x"}
+            {"msg":"login","password":"svc-4711x"}
+            """);
+
+        assertThat(get("/export/csv?columns=attributes.password&redact=true").text())
+                .contains("[secret-")
+                .doesNotContain("svc-4711x");
+    }
+
     /** Only an export with redaction takes its cells from the JSON of the records. */
     @Test
     void csvWithoutSecretsIsIdenticalWithAndWithoutRedaction() {

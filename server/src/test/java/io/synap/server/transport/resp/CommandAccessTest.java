@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The write flag, the permissions and the key positions of each Redis command agree with what its handler does to the shards. */
 @Timeout(60)
@@ -129,6 +130,16 @@ final class CommandAccessTest {
             boolean isAllowed = !writes(sample) || CONSUMING.contains(sample.getFirst());
             expect(isAllowed ? !result.reply.startsWith("-") : result.isRefused(), sample, result);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SET k:string v IFEQ secret", "SET k:string v GET", "DELIFEQ k:string secret"})
+    void writeOnlyUserCannotCompareOrExchangeAValue(String command) throws IOException {
+        List<String> request = List.of(command.split(" ", -1));
+
+        Result result = run(connect(key("write")), request);
+
+        expect(result.isRefused(), request, result);
     }
 
     @Test

@@ -3,7 +3,12 @@ package io.synap.server.transport.resp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.synap.protocol.resp.RespLimits;
+import io.synap.protocol.resp.RespParser;
+import io.synap.server.transport.resp.codec.DirectBufferAddresses;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -12,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a forwarded connection that can fail over only after the former leader sends its RELEASED checkpoint. */
 class RespUpstreamTest implements RespUpstream.Downstream {
@@ -68,6 +75,24 @@ class RespUpstreamTest implements RespUpstream.Downstream {
         upstream.setReading(true);
         pass(2);
         assertThat(ends).containsExactly("closes");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, continues", "false, closes"})
+    void onlyARetryableRequestIsResentWhenTheLeaderIsLostBeforeItsReply(boolean retryable, String end) {
+        // This checkpoint unpins the connection.
+        channel.writeInbound(new RelayCheckpoint(0, 0, null).encodeFrame(channel.alloc()));
+        ByteBuf request = Unpooled.directBuffer()
+                .writeBytes("*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n".getBytes(StandardCharsets.US_ASCII));
+        long start = DirectBufferAddresses.of(request);
+        RespParser parser = new RespParser(new RespLimits(16, 1024, 1024, 1024));
+        upstream.send(parser, start, parser.parse(start, start + request.readableBytes()), retryable);
+        upstream.flushBatch();
+        request.release();
+
+        channel.close().syncUninterruptibly();
+
+        assertThat(ends).containsExactly(end);
     }
 
     @Override
