@@ -769,6 +769,23 @@
       <properties>
         <excludedGroups>nightly</excludedGroups>
       </properties>
+      <build>
+        <plugins>
+          <!-- The static analysis of a module starts when this file appears, and runs beside the tests. -->
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>analysis</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- bench/micro/run: measurements of single components, which use the fixtures of the tests. CI compiles them. -->
     <profile>

@@ -2,8 +2,11 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
@@ -15,7 +18,8 @@ import java.util.stream.Stream;
  */
 final class Analysis {
     private static final Path CLASS_PATH = Path.of("target", "class-path.txt");
-    private static final int CLASS_PATH_DEPTH_MAX = 4;
+    private static final Path BUILD_MARKER = Path.of("target", "ci-is-building");
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
     private static final Pattern RELEASE = Pattern.compile("<maven.compiler.release>(\\d+)<");
     private static final List<String> OPTIONS = List.of(
             // Without path: the manifest of cron-utils names a jar that it does not bring.
@@ -37,19 +41,26 @@ final class Analysis {
 
     private Analysis() {}
 
-    /** Arguments: the files and folders to analyse, separated by blanks; then the root of the checkout. */
-    public static void main(String[] arguments) throws IOException {
+    /**
+     * Arguments: the files and folders to analyse, separated by blanks; then the root of the checkout. While {@link #BUILD_MARKER} exists, it
+     * waits for further modules. A build writes the class path of a module when it has compiled its tests.
+     */
+    public static void main(String[] arguments) throws IOException, InterruptedException {
         Path root = Path.of(arguments[1]).toRealPath();
         List<Path> selected = Stream.of(arguments[0].split(" "))
                 .map(each -> root.resolve(each).normalize())
                 .toList();
+        Set<Path> finishedModules = new HashSet<>();
         List<String> analysed = new ArrayList<>();
         boolean passed = true;
-        for (Path module : modules(root)) {
-            for (String sourceSet : List.of("main", "test")) {
-                List<String> sources = sources(module.resolve("src", sourceSet, "java"), selected);
-                analysed.addAll(sources);
-                passed &= sources.isEmpty() || compile(module, sourceSet, sources);
+        for (boolean isBuilding = true; isBuilding; ) {
+            // This precedes the search, so that the last search finds every module.
+            isBuilding = Files.exists(root.resolve(BUILD_MARKER));
+            List<Path> modules = modules(root);
+            // The pause also lets the build finish writing a class path that the search has found.
+            Thread.sleep(isBuilding ? POLL_INTERVAL : Duration.ZERO);
+            for (Path module : modules) {
+                passed &= !finishedModules.add(module) || analyse(module, selected, analysed);
             }
         }
         for (Path each : selected) {
@@ -62,10 +73,34 @@ final class Analysis {
         System.exit(passed ? 0 : 1);
     }
 
+    /** Does not enter the folders {@code target}, in which running tests delete files. */
     private static List<Path> modules(Path root) throws IOException {
-        try (Stream<Path> files = Files.find(root, CLASS_PATH_DEPTH_MAX, (file, _) -> file.endsWith(CLASS_PATH))) {
-            return files.map(file -> file.getParent().getParent()).sorted().toList();
+        List<Path> modules = new ArrayList<>();
+        for (Path folder : subfolders(root)) {
+            modules.add(folder);
+            modules.addAll(subfolders(folder));
         }
+        modules.removeIf(module -> !Files.exists(module.resolve(CLASS_PATH)));
+        return modules;
+    }
+
+    private static List<Path> subfolders(Path folder) throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.filter(file -> Files.isDirectory(file) && !file.endsWith("target"))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** Adds the module's selected sources to {@code analysed}, and returns whether they have passed. */
+    private static boolean analyse(Path module, List<Path> selected, List<String> analysed) throws IOException {
+        boolean passed = true;
+        for (String sourceSet : List.of("main", "test")) {
+            List<String> sources = sources(module.resolve("src", sourceSet, "java"), selected);
+            analysed.addAll(sources);
+            passed &= sources.isEmpty() || compile(module, sourceSet, sources);
+        }
+        return passed;
     }
 
     private static List<String> sources(Path folder, List<Path> selected) throws IOException {
