@@ -65,6 +65,8 @@ public final class CollectionCliCommands {
                 .with(CliParameter.json("--watch JSON", "watch", "Expected version of each watched key."))
                 .with(CliParameter.json(
                         "--watch-rooms JSON", "watch_rooms", "Expected next offset of each watched room."))
+                .with(CliParameter.json(
+                        "--watch-receipts JSON", "watch_receipts", "The receipts of each queue that must be valid."))
                 .calls(
                         "transaction.run",
                         CliResultPrinter.result()

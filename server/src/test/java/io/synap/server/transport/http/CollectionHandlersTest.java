@@ -331,6 +331,19 @@ class CollectionHandlersTest {
         assertThat(ask(append.replace("'r':0", "'r':1"))).contains("'value':2");
     }
 
+    @Test
+    void receiptThatIsNotLeasedAbortsTheTransaction() throws IOException {
+        ask("redis.call {'args':['QCREATE','watched']}");
+        ask("redis.call {'args':['QPUBLISH','watched','job']}");
+        String count = "transaction.run {'watch_receipts':{'watched':['1-1']},"
+                + "'commands':[{'command':'kv.incr','payload':{'key':'handled'}}]}";
+        assertThat(ask(count)).contains("'aborted':true");
+        ask("queue.receive {'queue':'watched'}");
+        assertThat(ask(count.replace("1-1", "1-2"))).contains("'aborted':true");
+        assertThat(ask(count.replace("'watched'", "'absent'"))).contains("'aborted':true");
+        assertThat(ask(count)).contains("'value':1");
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -11,6 +11,7 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.protocol.command.JsonType.mapOf;
 
 import io.synap.protocol.command.CommandFamily;
@@ -32,13 +33,15 @@ public final class TransactionDescriptors {
             map("watch", INTEGER, "The version that each of these keys must have; 0 means that it is absent.");
     static final Field WATCH_ROOMS =
             map("watch_rooms", INTEGER, "The next offset that each of these rooms must have; 0 if it is absent.");
+    static final Field WATCH_RECEIPTS =
+            map("watch_receipts", arrayOf(STRING), "For each of these queues, the receipts that must be valid.");
     static final Field KEYS = array("keys", STRING, "The keys; at most limits.command_batch_max.");
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KEY);
 
     static final CommandSpec TRANSACTION_RUN = execution(
                     "run", "Executes several commands atomically, if the watched keys are unchanged.")
-            .takes(COMMANDS, optional(WATCH, WATCH_ROOMS))
+            .takes(COMMANDS, optional(WATCH, WATCH_ROOMS, WATCH_RECEIPTS))
             .withRetrySafety(RetrySafety.IN_SESSION)
             .with(CommandTrait.NOT_IN_TRANSACTION)
             .route(post("/api/v1/transactions"));

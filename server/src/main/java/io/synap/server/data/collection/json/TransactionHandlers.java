@@ -56,7 +56,7 @@ import java.util.Set;
  *
  * <ol>
  *   <li>Planning resolves each command, checks its permissions and finds its shards.
- *   <li>One shard transaction locks the shards. If a watched key or room has changed, the transaction aborts.
+ *   <li>One shard transaction locks the shards. If a watched key, room or receipt has changed, the transaction aborts.
  *   <li>Admission control and, if needed, a {@link TransactionDryRun} find refusals before the first change.
  *   <li>The usual handlers run in order, each with a {@link TransactionStepCall} that never waits.
  * </ol>
@@ -257,7 +257,8 @@ final class TransactionHandlers {
             call.identity().permissions().require(PermissionDomain.STREAM, Permission.WATCH, scratch.set(room));
             watchedRoomOffsets.put(Bytes.of(scratch.toArray()), offset);
         }
-        execute(call, steps, watched, watchedRoomOffsets, /* isFirstAccessCheck= */ true);
+        WatchedReceipts receipts = WatchedReceipts.of(call, limits.batchMax(), scratch);
+        execute(call, steps, watched, watchedRoomOffsets, receipts, /* isFirstAccessCheck= */ true);
     }
 
     private void handleExec(CommandCall call) {
@@ -265,7 +266,7 @@ final class TransactionHandlers {
         OpenTransactionRegistry.OpenTransaction transaction =
                 openTransactions.removeForExecution(owner, accessor.now());
         try {
-            execute(call, transaction.steps, transaction.watched, Map.of(), /* isFirstAccessCheck= */ false);
+            execute(call, transaction.steps, transaction.watched, Map.of(), WatchedReceipts.NONE, /* isFirstAccessCheck= */ false);
         } catch (WalFullException | ShardBusyException e) {
             openTransactions.restore(owner, transaction);
             throw e;
@@ -286,6 +287,7 @@ final class TransactionHandlers {
             List<Step> steps,
             List<Watched> watched,
             Map<Bytes, Long> watchedRoomOffsets,
+            WatchedReceipts receipts,
             boolean isFirstAccessCheck) {
         long bytes = steps.stream()
                 .mapToLong(step -> OpenTransactionRegistry.estimateHeapBytes(step.payload()))
@@ -298,7 +300,8 @@ final class TransactionHandlers {
                 .toList();
         long shards = bridge.shardMaskOf(watched.stream().map(Watched::key).toList())
                 | bridge.shardMaskOf(
-                        watchedRoomOffsets.keySet().stream().map(Bytes::toArray).toList());
+                        watchedRoomOffsets.keySet().stream().map(Bytes::toArray).toList())
+                | bridge.shardMaskOf(receipts.queueNames());
         for (PlannedStep plannedStep : planned) {
             shards |= plannedStep.shards();
         }
@@ -318,7 +321,8 @@ final class TransactionHandlers {
                                             .allMatch(watch -> currentKeyVersion(watch.key()) == watch.version())
                                     && watchedRoomOffsets.entrySet().stream()
                                             .allMatch(
-                                                    watch -> currentRoomNextOffset(watch.getKey()) == watch.getValue());
+                                                    watch -> currentRoomNextOffset(watch.getKey()) == watch.getValue())
+                                    && receipts.areValid(accessor, scratch);
                             out.beginObject().name("success").flag(unchanged);
                             if (unchanged) {
                                 admit(planned);
