@@ -100,6 +100,16 @@ final class JobDispatcher {
         loop.wake();
     }
 
+    /** Aborts the attempt of a message that was removed from its queue, if one is running. */
+    synchronized void interrupt(JobType type, long messageId) {
+        Map.copyOf(attempts).forEach((thread, attempt) -> {
+            if (attempt.type().equals(type.id()) && attempt.delivery().messageId() == messageId) {
+                attempts.remove(thread);
+                thread.interrupt();
+            }
+        });
+    }
+
     /** Signals that the type's queue may have a ready job. */
     void wake(String type) {
         var _ = pollBackoff.markDue(type);

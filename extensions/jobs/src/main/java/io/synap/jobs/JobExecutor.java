@@ -98,8 +98,8 @@ final class JobExecutor {
     private void complete(JobStore.Contents contents, JobType type, String id, Object result) {
         long now = store.nowMillis();
         contents.find(JobRun.class, id)
-                .map(run -> run.with(
-                        run.state().withStatus(JobRun.COMPLETED, run.state().error(), now)))
+                .filter(run -> !run.is(JobRun.CANCELLED))
+                .map(run -> run.ended(JobRun.COMPLETED, "", now))
                 .ifPresent(run -> runs.saveAndNotify(
                         contents,
                         type,

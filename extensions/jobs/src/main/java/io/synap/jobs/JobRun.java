@@ -1,11 +1,13 @@
 package io.synap.jobs;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.queue.StoredMessage;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One job in the history, with all its attempts. Times are milliseconds since 1970; 0 and an empty string mean no
@@ -130,6 +132,17 @@ public record JobRun(
 
     JobRun with(State other) {
         return new JobRun(id, type, schedule, tickMs, correlationId, causationId, createdMs, digest, recipient, other);
+    }
+
+    /** Returns a copy that has ended with this status. The last error stays if the reason is empty. */
+    JobRun ended(String status, String reason, long now) {
+        return with(state.withStatus(status, reason.isEmpty() ? state.error() : reason, now));
+    }
+
+    ObjectNode json(Optional<JsonNode> result) {
+        ObjectNode json = json();
+        result.ifPresent(value -> json.set("result", value));
+        return json;
     }
 
     /** Returns the API representation. */

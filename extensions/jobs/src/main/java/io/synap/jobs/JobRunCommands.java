@@ -5,22 +5,20 @@ import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
 import static io.synap.jobs.descriptor.JobRunDescriptors.DELAY_MS;
 import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
 import static io.synap.jobs.descriptor.JobRunDescriptors.KEY;
-import static io.synap.jobs.descriptor.JobRunDescriptors.NOTE;
 import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PROGRESS;
-import static io.synap.jobs.descriptor.JobRunDescriptors.RECEIPT;
-import static io.synap.jobs.descriptor.JobRunDescriptors.RESULT;
+import static io.synap.jobs.descriptor.JobRunDescriptors.WAIT_MS;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.queue.StoredMessage;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
+import io.synap.extension.command.AsyncCall;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.jobs.descriptor.JobRunDescriptors;
@@ -29,20 +27,18 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The commands that enqueue jobs, record workers' progress reports, and list runs. A job is a queue message, and its
- * run is its history entry. {@code jobStore.with} passes the store's cached contents to a handler under the store's
- * lock. Thread-safe.
+ * The commands that start, cancel, await and list jobs. A job is a queue message, and its run is its history entry.
+ * Thread-safe.
  */
 final class JobRunCommands {
     private static final int PAYLOAD_BYTES_MAX = 256 << 10;
-    private static final int RESULT_BYTES_MAX = 4 << 10;
     private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("id", "type", "queue");
     private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
             .text("type", JobRun::type)
@@ -62,74 +58,115 @@ final class JobRunCommands {
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
+    private final JobRunTracker runTracker;
+    private final JobWaiters waiters;
+    private final JobDispatcher dispatcher;
 
-    JobRunCommands(LogProjectStore store, JobStore jobStore, JobRunHistory runs) {
+    JobRunCommands(
+            LogProjectStore store,
+            JobStore jobStore,
+            JobRunHistory runs,
+            JobRunTracker runTracker,
+            JobWaiters waiters,
+            JobDispatcher dispatcher) {
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;
+        this.runTracker = runTracker;
+        this.waiters = waiters;
+        this.dispatcher = dispatcher;
     }
 
-    void register(ExtensionHandler.Registry handlers) {
+    void register(ExtensionHandler.Registry handlers, JobGroupCommit groupCommit) {
         handlers.add(
                 JobRunDescriptors.RUN,
-                request -> jobStore.callLocked(contents -> start(
-                        contents,
-                        request,
-                        JobTypeRegistry.findAuthorized(contents, request, Permission.WRITE),
+                groupCommit.queueing((batch, call) -> start(
+                        batch,
+                        call,
+                        JobTypeRegistry.findAuthorized(batch.contents(), call.request(), Permission.WRITE),
                         "",
-                        boundedJsonArgument(request, PAYLOAD, PAYLOAD_BYTES_MAX))));
-        handlers.add(JobRunDescriptors.REPORT, request -> jobStore.callLocked(contents -> report(contents, request)));
+                        boundedJsonArgument(call.request(), PAYLOAD, PAYLOAD_BYTES_MAX))));
         handlers.add(JobRunDescriptors.LIST_RUNS, this::list);
-        handlers.add(JobRunDescriptors.GET_RUN, request -> jobStore.callLocked(contents -> get(contents, request)));
+        handlers.add(
+                JobRunDescriptors.GET_RUN,
+                groupCommit.queueingIf(
+                        JobRunCommands::waits,
+                        this::await,
+                        request -> jobStore.callLocked(contents -> get(contents, request))));
+        handlers.add(JobRunDescriptors.CANCEL, request -> jobStore.callLocked(contents -> cancel(contents, request)));
     }
 
     /** Reads a JSON argument and checks its size. Returns an empty object if it is absent. */
     static JsonNode boundedJsonArgument(ExtensionRequest request, Field field, int bytesMax) {
-        JsonNode value = request.has(field) ? request.json(field) : SnakeCaseJson.object();
-        if (SnakeCaseJson.write(value).length > bytesMax) {
+        var _ = checkJsonSize(request, field, bytesMax);
+        return request.has(field) ? request.json(field) : SnakeCaseJson.object();
+    }
+
+    /** Returns the size of an argument as JSON; 0 if it is absent. */
+    static int checkJsonSize(ExtensionRequest request, Field field, int bytesMax) {
+        int bytes = request.has(field) ? SnakeCaseJson.write(request.json(field)).length : 0;
+        if (bytes > bytesMax) {
             throw ExtensionRequest.invalid(field + " has at most " + bytesMax + " bytes as JSON");
         }
-        return value;
+        return bytes;
+    }
+
+    private static boolean waits(ExtensionRequest request) {
+        return request.integer(WAIT_MS, 0) > 0;
     }
 
     /**
-     * Enqueues a job, or returns the existing run with the same idempotency key.
+     * Adds a job to a batch, or answers with the existing run that has the same idempotency key. See
+     * {@link JobGroupCommit.Action}.
      *
      * @param schedule the schedule id, or empty
      */
-    ExtensionReply start(
-            JobStore.Contents contents, ExtensionRequest request, JobType type, String schedule, JsonNode payload) {
+    boolean start(JobBatch batch, AsyncCall call, JobType type, String schedule, JsonNode payload) {
+        ExtensionRequest request = call.request();
         MaintenanceJobs.validatePayload(type, payload);
+        boolean waits = waits(request);
+        if (waits) {
+            type.requirePermission(request.caller(), Permission.READ);
+            waiters.ensureCapacity();
+        }
         String id = request.has(KEY) ? type.id() + ":" + idempotencyKey(request) : "job-" + UUID.randomUUID();
+        UnpublishedJob.Cause cause = causeOf(request, schedule);
+        long now = store.nowMillis();
+        long due = now + request.integer(DELAY_MS, 0);
+        if (batch.changes(id)) {
+            return false;
+        }
+        Optional<JobRun> existingRun = batch.contents().find(JobRun.class, id);
+        if (existingRun.isEmpty()) {
+            Consumer<JobRun> onPublished =
+                    waits ? run -> waiters.add(call, 0, run) : run -> call.complete(ExtensionReply.of(run.json()));
+            return batch.add(
+                    type,
+                    new JobBatch.Start(call, UnpublishedJob.of(id, type.id(), payload, cause, now, due), onPublished));
+        }
+        if (waits) {
+            answerWhenEnded(batch.contents(), call, existingRun.get());
+        } else {
+            call.complete(ExtensionReply.of(200, restrictToCaller(request, existingRun.get())));
+        }
+        return true;
+    }
+
+    private static UnpublishedJob.Cause causeOf(ExtensionRequest request, String schedule) {
         CompletionNotifier.Recipient recipient = request.caller().recipient();
         String correlationHeader = TextTruncation.line(request.header("x-correlation-id"));
         // The cron firing time is 0, because this job is started on request.
-        UnpublishedJob.Cause cause = new UnpublishedJob.Cause(
+        return new UnpublishedJob.Cause(
                 schedule,
                 0,
                 request.singleLineText(
                         CORRELATION_ID, correlationHeader.isEmpty() ? recipient.requestId() : correlationHeader),
                 request.singleLineText(CAUSATION_ID, recipient.requestId()),
                 recipient);
-        long now = store.nowMillis();
-        long due = now + request.integer(DELAY_MS, 0);
-        Optional<JobRun> existingRun = contents.find(JobRun.class, id);
-        if (existingRun.isPresent()) {
-            return ExtensionReply.of(
-                    200,
-                    JobReplyFieldFilter.restrictToCaller(
-                            request, type.id(), existingRun.get().json(), FIELDS_WITHOUT_READ_PERMISSION));
-        }
-        var _ = runs.ensureCapacity(contents, type);
-        runs.publish(contents, type, List.of(UnpublishedJob.of(id, type.id(), payload, cause, now, due)), List.of());
-        JobRun run = contents.find(JobRun.class, id).orElseThrow();
-        if (run.is(JobRun.CANCELLED)) {
-            // The queue rejected the message. Remove the run, or a retry with the same key would return it instead of
-            // publishing.
-            contents.removeRuns(List.of(run));
-            throw new SynapException(ErrorCode.QUEUE_FULL, run.state().error());
-        }
-        return ExtensionReply.of(run.json());
+    }
+
+    private static ObjectNode restrictToCaller(ExtensionRequest request, JobRun run) {
+        return JobReplyFieldFilter.restrictToCaller(request, run.type(), run.json(), FIELDS_WITHOUT_READ_PERMISSION);
     }
 
     private static String idempotencyKey(ExtensionRequest request) {
@@ -138,51 +175,6 @@ final class JobRunCommands {
                     "key has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }
         return request.text(KEY);
-    }
-
-    /** Stores a worker's progress, note or result for the job that it has leased, and extends the lease. */
-    private ExtensionReply report(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.READ);
-        if (type.runsInServer()) {
-            throw new SynapException(ErrorCode.JOB_REFUSED, "the server executes the jobs of this type itself");
-        }
-        String receipt = request.text(RECEIPT);
-        if (!receipt.matches("\\d{1,18}-\\d{1,10}")) {
-            throw ExtensionRequest.invalid("receipt must be that of a delivery, such as 17-1");
-        }
-        long percent = request.integer(PROGRESS, -1);
-        String note = TextTruncation.line(request.text(NOTE, ""));
-        JsonNode result = boundedJsonArgument(request, RESULT, RESULT_BYTES_MAX);
-        // Extending the lease also validates the receipt: the call fails if the worker no longer holds the job.
-        var _ = Caller.await(store.client()
-                .command(
-                        "queue.extend",
-                        Arguments.none()
-                                .text("queue", type.queue())
-                                .text("receipt", receipt)
-                                .integer("lease_ms", type.timeoutMs())
-                                .flag("keep_longer", true)));
-        // A receipt starts with the message id.
-        StoredMessage message = runs.peek(type, Long.parseLong(receipt, 0, receipt.indexOf('-'), 10))
-                .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
-                .message();
-        if (JobRunHistory.findRun(contents, type, message).isEmpty()
-                && runs.remainingRunCapacity(contents, type) <= 0) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED, "the history follows no further jobs until some have ended");
-        }
-        JobRun currentRun = runs.deriveRunFromMessage(contents, type, message);
-        JobRun.State state = currentRun.state();
-        JobRun run = currentRun.with(state.withProgress(
-                percent < 0 ? state.progress() : (int) percent, request.has(NOTE) ? note : state.note()));
-        // Update the queue checkpoint too, so that the next queue poll does not count this delivery again.
-        List<JobStore.Item> extraItems =
-                new ArrayList<>(List.of(JobRunTracker.checkpointWithDeliveriesOf(contents, run)));
-        if (request.has(RESULT)) {
-            extraItems.add(new JobStore.Result(run.id(), result));
-        }
-        runs.saveAndNotify(contents, type, List.of(run), extraItems);
-        return ExtensionReply.of(run.json());
     }
 
     private ExtensionReply list(ExtensionRequest request) {
@@ -194,12 +186,84 @@ final class JobRunCommands {
         return FIELDS.query(request, readable.stream(), JobRun::json);
     }
 
-    private static ExtensionReply get(JobStore.Contents contents, ExtensionRequest request) {
-        JobRun run = contents.find(JobRun.class, request.text(ID))
-                .filter(found -> request.caller().hasQueuePermission(Permission.READ, JobType.queue(found.type())))
+    /**
+     * Returns the requested run. A caller with neither READ nor the required permission gets JOB_NOT_FOUND, which hides
+     * its existence.
+     */
+    private static JobRun findVisible(JobStore.Contents contents, ExtensionRequest request, Permission permission) {
+        return contents.find(JobRun.class, request.text(ID))
+                .filter(run -> Stream.of(Permission.READ, permission)
+                        .anyMatch(each -> request.caller().hasQueuePermission(each, JobType.queue(run.type()))))
                 .orElseThrow(() -> new SynapException(ErrorCode.JOB_NOT_FOUND, "the history has no job with this id"));
-        ObjectNode json = run.json();
-        contents.readResult(run.id()).ifPresent(result -> json.set("result", result));
-        return ExtensionReply.of(json);
+    }
+
+    private static ExtensionReply get(JobStore.Contents contents, ExtensionRequest request) {
+        JobRun run = findVisible(contents, request, Permission.READ);
+        return ExtensionReply.of(run.json(contents.readResult(run.id())));
+    }
+
+    /** Begins a wait. See {@link JobGroupCommit.Action}. */
+    private boolean await(JobBatch batch, AsyncCall call) {
+        if (batch.changes(call.request().text(ID))) {
+            return false;
+        }
+        answerWhenEnded(batch.contents(), call, findVisible(batch.contents(), call.request(), Permission.READ));
+        return true;
+    }
+
+    private void answerWhenEnded(JobStore.Contents contents, AsyncCall call, JobRun run) {
+        if (run.isOpen()) {
+            waiters.ensureCapacity();
+            waiters.add(call, 200, run);
+        } else {
+            call.complete(ExtensionReply.of(200, run.json(contents.readResult(run.id()))));
+        }
+    }
+
+    private ExtensionReply cancel(JobStore.Contents contents, ExtensionRequest request) {
+        JobRun run = findVisible(contents, request, Permission.WRITE);
+        JobType type = JobTypeRegistry.find(contents, run.type());
+        type.requirePermission(request.caller(), Permission.WRITE);
+        Optional<JobRun> current = run.isOpen() ? tryCancel(contents, type, run) : Optional.of(run);
+        if (current.isEmpty()) {
+            // The job has just ended, or the history does not have its message id yet.
+            runTracker.synchronize(contents, type);
+            JobRun polled = findVisible(contents, request, Permission.WRITE);
+            current = polled.isOpen() ? tryCancel(contents, type, polled) : Optional.of(polled);
+        }
+        return ExtensionReply.of(restrictToCaller(
+                request,
+                current.orElseThrow(
+                        () -> new SynapException(ErrorCode.OVERLOADED, "the job is changing its status; try again"))));
+    }
+
+    /**
+     * Removes the message of an open run, and then stores the run as cancelled. After a crash in between, the run tracker
+     * infers the removal. Returns empty if the queue has no live message of the run.
+     */
+    private Optional<JobRun> tryCancel(JobStore.Contents contents, JobType type, JobRun run) {
+        long messageId = run.state().messageId();
+        Optional<JobRun> live = Optional.of(messageId)
+                .filter(id -> id != 0)
+                .flatMap(id -> runs.peek(type, id))
+                .map(detail -> runs.deriveRunFromMessage(contents, type, detail.message()))
+                .filter(current -> current.id().equals(run.id()) && current.isOpen());
+        Arguments removal = Arguments.none().text("queue", type.queue()).text("message_id", Long.toString(messageId));
+        if (live.isEmpty()
+                || !StorageCalls.runIgnoring(
+                        ErrorCode.MESSAGE_NOT_FOUND,
+                        () -> Caller.await(store.client().command("queue.remove", removal)))) {
+            return Optional.empty();
+        }
+        if (type.handler().equals(JobType.WEBHOOK)) {
+            dispatcher.interrupt(type, messageId);
+        }
+        JobRun cancelled = live.get().ended(JobRun.CANCELLED, "it was cancelled", store.nowMillis());
+        runs.saveEnded(
+                contents,
+                type,
+                cancelled,
+                JobRunTracker.checkpointWith(contents, List.of(cancelled), /* acked= */ 0, /* removed= */ 1));
+        return Optional.of(cancelled);
     }
 }

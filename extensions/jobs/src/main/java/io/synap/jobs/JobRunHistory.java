@@ -6,7 +6,9 @@ import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.MessageDetail;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.QueueStats;
+import io.synap.client.queue.Queues;
 import io.synap.client.queue.StoredMessage;
+import io.synap.client.transport.Caller;
 import io.synap.client.wire.Value;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.storage.StorageCalls;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +46,10 @@ final class JobRunHistory {
     private static final int FINISHED_RUNS_MAX = 10_000;
 
     /** An upper bound on the storage for one scheduled job, including its message and run. */
-    private static final int SCHEDULED_BYTES_MAX = 10 << 10;
+    static final int SCHEDULED_BYTES_MAX = 10 << 10;
+
+    /** Each reply has a whole payload. */
+    private static final int PEEKS_IN_FLIGHT_MAX = 16;
 
     private static final Duration BACKOFF_MAX = Duration.ofHours(1);
     private static final Duration DEAD_RETENTION = Duration.ofDays(30);
@@ -52,16 +58,16 @@ final class JobRunHistory {
     private final LogProjectStore store;
     private final JobSettings settings;
     private final CompletionNotifier notifier;
-    private final Consumer<String> onTypeActivity;
+    private final Consumer<JobType> onTypeActivity;
     private final BlockingQueues<byte[]> queues;
 
-    /** @param onTypeActivity called with a job type's id when its queue is configured or receives jobs */
+    /** @param onTypeActivity called when a type's queue is configured or receives jobs */
     JobRunHistory(
             LogProjectStore store,
             JobSettings settings,
             JobCounters counters,
             CompletionNotifier notifier,
-            Consumer<String> onTypeActivity) {
+            Consumer<JobType> onTypeActivity) {
         this.settings = settings;
         this.counters = counters;
         this.onTypeActivity = onTypeActivity;
@@ -81,7 +87,7 @@ final class JobRunHistory {
                         .backoff(Duration.ofMillis(type.backoffMs()), BACKOFF_MAX)
                         .deadLettersMax(settings.historyMax())
                         .deadLetterRetention(DEAD_RETENTION));
-        onTypeActivity.accept(type.id());
+        onTypeActivity.accept(type);
     }
 
     /** Returns the statistics of the type's queue, or empty if the queue does not exist. */
@@ -100,6 +106,20 @@ final class JobRunHistory {
     /** Reads a message without leasing it. Returns empty if it no longer exists. */
     Optional<MessageDetail<byte[]>> peek(JobType type, long messageId) {
         return StorageCalls.find(ErrorCode.MESSAGE_NOT_FOUND, () -> queues.peek(type.queue(), messageId));
+    }
+
+    /** Reads the messages of runs without leasing them, and returns those that exist. The calls are pipelined. */
+    List<StoredMessage> peekAll(JobType type, List<JobRun> runs) {
+        Queues<byte[]> asyncQueues = store.client().queues(Codec.bytes());
+        return runs.stream()
+                .gather(Gatherers.windowFixed(PEEKS_IN_FLIGHT_MAX))
+                .map(window -> window.stream()
+                        .map(run -> asyncQueues.peek(type.queue(), run.state().messageId()))
+                        .toList())
+                .flatMap(List::stream)
+                .flatMap(peek -> StorageCalls.find(ErrorCode.MESSAGE_NOT_FOUND, () -> Caller.await(peek)).stream())
+                .map(MessageDetail::message)
+                .toList();
     }
 
     /** The history's free capacity for runs of a type. */
@@ -158,47 +178,48 @@ final class JobRunHistory {
     }
 
     /**
-     * Publishes the jobs and stores their runs and {@code extraItems} in one transaction. Then stores each run's
-     * message id, or cancels the run if the queue refused its message.
+     * Publishes the jobs of a schedule's ticks, and stores their runs and the schedule in one transaction. Cancels a run
+     * if the queue has refused its message.
      */
-    void publish(
-            JobStore.Contents contents,
-            JobType type,
-            List<UnpublishedJob> jobs,
-            List<? extends JobStore.Item> extraItems) {
-        List<JobStore.Item> items = new ArrayList<>(extraItems);
-        if (contents.find(JobType.class, type.id()).isEmpty()) {
-            // A built-in type is not stored until its first job.
-            items.add(type);
-        }
-        List<Value> responses = contents.commit(items, jobs);
-        onTypeActivity.accept(type.id());
-        List<JobRun> published = new ArrayList<>();
+    void publishTicks(JobStore.Contents contents, JobType type, List<UnpublishedJob> jobs, JobSchedule schedule) {
+        JobTransaction transaction = new JobTransaction().put(schedule);
+        storeIfBuiltIn(contents, type, transaction);
+        jobs.forEach(job -> transaction.publish(List.of(job)));
+        List<Value> responses = contents.commit(transaction);
         for (int i = 0; i < jobs.size(); i++) {
             JobRun run = jobs.get(i).run();
-            Value id = responses.get(i).get("message_id");
-            if (id.isNull()) {
-                String reason = "the queue has refused the message: "
-                        + responses.get(i).get("error").text();
-                saveAndNotify(
-                        contents,
-                        type,
-                        List.of(run.with(run.state().withStatus(JobRun.CANCELLED, reason, store.nowMillis()))),
-                        List.of());
-            } else {
-                published.add(run.with(run.state().withMessageId(Long.parseLong(id.text()))));
+            Value response = responses.get(i);
+            if (onPublished(contents, type, List.of(run), response).isEmpty()) {
+                JobRun cancelled = run.ended(JobRun.CANCELLED, refusalReason(response), store.nowMillis());
+                saveAndNotify(contents, type, List.of(cancelled), List.of());
             }
         }
-        try {
-            if (!published.isEmpty()) {
-                contents.putHistory(published);
-            }
-        } catch (SynapException | SynapClientException e) {
-            // The jobs are published, so the caller must not get an error. After a restart the run tracker finds their
-            // messages.
-            LOG.warn("the message ids of {} jobs are not stored: {}", published.size(), e.getMessage());
-            published.forEach(contents::updateCached);
+    }
+
+    /** A built-in type is not stored until its first job. */
+    static void storeIfBuiltIn(JobStore.Contents contents, JobType type, JobTransaction transaction) {
+        if (contents.find(JobType.class, type.id()).isEmpty()) {
+            var _ = transaction.put(type);
         }
+    }
+
+    static String refusalReason(Value publishResponse) {
+        return "the queue has refused the message: " + publishResponse.get("error").text();
+    }
+
+    /**
+     * Caches the message ids of published runs, and returns these runs; none if the queue has refused their messages.
+     * The run tracker stores the ids later, or finds them again after a restart.
+     */
+    List<JobRun> onPublished(JobStore.Contents contents, JobType type, List<JobRun> runs, Value response) {
+        List<Long> messageIds = JobTransaction.messageIdsOf(response);
+        List<JobRun> published = new ArrayList<>();
+        for (int i = 0; i < messageIds.size(); i++) {
+            published.add(runs.get(i).with(runs.get(i).state().withMessageId(messageIds.get(i))));
+            contents.updateCached(published.getLast());
+        }
+        onTypeActivity.accept(type);
+        return published;
     }
 
     /**
@@ -283,6 +304,17 @@ final class JobRunHistory {
             contents.putHistory(items);
             newlyFinished.forEach(run -> notifyFinished(type, run));
         } while (from < runs.size());
+        enforceLimits(contents, type);
+    }
+
+    /** Stores a run that a request has ended, waits for the disk, and sends its notification. */
+    void saveEnded(JobStore.Contents contents, JobType type, JobRun run, JobStore.QueueCheckpoint checkpoint) {
+        contents.putDurably(List.of(run, checkpoint));
+        notifyFinished(type, run);
+        enforceLimitsAfterCommit(contents, type);
+    }
+
+    private void enforceLimits(JobStore.Contents contents, JobType type) {
         trimFinishedRuns(contents, type);
         if (!type.runsInServer()) {
             // Worker results and directly published jobs bypass ensureCapacity, so enforce the memory budget here.
@@ -290,7 +322,16 @@ final class JobRunHistory {
         }
     }
 
-    private void notifyFinished(JobType type, JobRun run) {
+    /** Trims the history without failing the requests that were committed. The next poll of the queue trims again. */
+    void enforceLimitsAfterCommit(JobStore.Contents contents, JobType type) {
+        try {
+            enforceLimits(contents, type);
+        } catch (SynapException | SynapClientException e) {
+            LOG.warn("the history of the job type {} is not trimmed: {}", type.id(), e.getMessage());
+        }
+    }
+
+    void notifyFinished(JobType type, JobRun run) {
         JobRun.State state = run.state();
         if (type.runsInServer() && run.is(JobRun.DEAD)) {
             LOG.warn("the job {} of the type {} has failed: {}", run.id(), type.id(), state.error());
@@ -322,13 +363,17 @@ final class JobRunHistory {
      * completed runs do not evict runs that can be redriven.
      */
     void trimFinishedRuns(JobStore.Contents contents, JobType type) {
+        for (JobStore.Group group : List.of(JobStore.Group.DEAD, JobStore.Group.ENDED)) {
+            contents.removeRuns(excessRuns(contents, type, group, /* addedRuns= */ 0));
+        }
+    }
+
+    /** Returns the oldest runs of a group that are beyond the limit once this many are added. */
+    List<JobRun> excessRuns(JobStore.Contents contents, JobType type, JobStore.Group group, int addedRuns) {
         int runsMax = Math.min(
                 settings.historyMax(),
                 FINISHED_RUNS_MAX / Math.max(1, contents.list(JobType.class).size()));
-        for (JobStore.Group group : List.of(JobStore.Group.DEAD, JobStore.Group.ENDED)) {
-            Collection<JobRun> runs = contents.runs(type.id(), group);
-            contents.removeRuns(
-                    runs.stream().limit(Math.max(0, runs.size() - runsMax)).toList());
-        }
+        Collection<JobRun> runs = contents.runs(type.id(), group);
+        return runs.stream().limit(Math.max(0, runs.size() + addedRuns - runsMax)).toList();
     }
 }

@@ -11,25 +11,36 @@ import io.synap.extension.storage.StorageCalls;
 import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Polls the job queues and updates the run history, so that a worker needs only ordinary queue commands. Confined to
- * one thread.
+ * Polls the job queues and updates the run history, so that a worker needs only ordinary queue commands. Guarded by
+ * the job store's lock.
  *
  * <p>A run (a job's history entry) mirrors its message while that exists. A message that has disappeared was either
  * acknowledged or deleted. The tracker infers which by comparing the queue's counters with the checkpoint of the
- * previous poll. If both are possible, the run's status becomes unknown.
+ * previous poll. If both are possible, the run's status becomes unknown. A request that completes or cancels a job adds
+ * its change to the checkpoint, so that it is not attributed to another job.
+ *
+ * <p>A scan of a long queue holds the lock for long. Between such scans, the tracker reads only the head of the queue,
+ * where workers receive their jobs.
  */
 final class JobRunTracker {
     private static final int PAGE_MESSAGES = 250;
     private static final int PAGES_MAX = 200;
+    /** The ratio of the pause between two scans of a long queue to the duration of a scan. */
+    private static final int SCAN_PAUSE_FACTOR = 20;
+
+    private static final long SCAN_PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
     private static final QueueStats.Counts ZERO_COUNTS = new QueueStats.Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     private final JobCounters counters;
@@ -37,6 +48,8 @@ final class JobRunTracker {
     private final JobRunHistory runHistory;
     private final QueuePollBackoff pollBackoff;
     private final BlockingQueues<byte[]> queues;
+    /** The time of the next scan of each long queue, by type, as {@link System#nanoTime}. */
+    private final Map<String, Long> nextScanNanos = new HashMap<>();
 
     JobRunTracker(LogProjectStore store, JobCounters counters, JobRunHistory runHistory, QueuePollBackoff pollBackoff) {
         this.counters = counters;
@@ -57,17 +70,16 @@ final class JobRunTracker {
     }
 
     /**
-     * Returns the checkpoint to store with a run that changes between polls, so that its deliveries are not counted
-     * twice.
+     * Returns the checkpoint to store with runs of one type that change outside a scan, so that nothing is counted twice.
+     *
+     * @param acked how many of their messages were acknowledged
+     * @param removed how many of their messages were removed
      */
-    static JobStore.QueueCheckpoint checkpointWithDeliveriesOf(JobStore.Contents contents, JobRun run) {
-        JobStore.QueueCheckpoint checkpoint = lastCheckpoint(contents, run.type());
-        return new JobStore.QueueCheckpoint(
-                checkpoint.id(),
-                checkpoint.counts(),
-                checkpoint.inFlight(),
-                checkpoint.reported() + unrecordedAttempts(contents, run),
-                checkpoint.exact());
+    static JobStore.QueueCheckpoint checkpointWith(
+            JobStore.Contents contents, List<JobRun> runs, long acked, long removed) {
+        long deliveries =
+                runs.stream().mapToLong(run -> unrecordedAttempts(contents, run)).sum();
+        return lastCheckpoint(contents, runs.getFirst().type()).plus(deliveries, acked, removed);
     }
 
     /** Returns how many more attempts the run has than its stored version. */
@@ -80,7 +92,25 @@ final class JobRunTracker {
 
     /** Reconciles the type's runs if its queue has changed since the checkpoint, and schedules the next poll. */
     void pollQueue(JobStore.Contents contents, JobType type) {
-        QueueStats statsBeforeScan = runHistory.statsOrCreateQueue(type);
+        poll(contents, type, runHistory.statsOrCreateQueue(type));
+    }
+
+    /** Like {@link #pollQueue}, but only if a job has ended that the history has not recorded. */
+    void pollQueueIfJobEnded(JobStore.Contents contents, JobType type) {
+        QueueStats stats = runHistory.statsOrCreateQueue(type);
+        QueueStats.Counts recorded = lastCheckpoint(contents, type.id()).counts();
+        if (stats.counts().acked() != recorded.acked() || !leftOnlyByAck(recorded, stats.counts())) {
+            poll(contents, type, stats);
+        }
+    }
+
+    /** Like {@link #pollQueue}, but always covers the whole queue. Use this before a decision that needs a run's status. */
+    void synchronize(JobStore.Contents contents, JobType type) {
+        nextScanNanos.remove(type.id());
+        pollQueue(contents, type);
+    }
+
+    private void poll(JobStore.Contents contents, JobType type, QueueStats statsBeforeScan) {
         counters.waiting.put(type.id(), statsBeforeScan.depth() - statsBeforeScan.inFlight());
         JobStore.QueueCheckpoint checkpoint = lastCheckpoint(contents, type.id());
         // Open runs are waiting, running or awaiting a retry. A message id of 0 means that the id is not stored yet.
@@ -89,11 +119,78 @@ final class JobRunTracker {
                 || statsBeforeScan.inFlight() != checkpoint.inFlight()
                 || open.size() > statsBeforeScan.depth()
                 || open.stream().anyMatch(run -> run.state().messageId() == 0);
-        if (hasChanged) {
+        long startNanos = System.nanoTime();
+        nextScanNanos.values().removeIf(next -> next - startNanos <= 0);
+        if (hasChanged && !(nextScanNanos.containsKey(type.id()) && reconcileHead(contents, type, checkpoint))) {
             reconcile(contents, type, checkpoint, statsBeforeScan);
+            if (statsBeforeScan.depth() > PAGE_MESSAGES && !type.runsInServer()) {
+                long endNanos = System.nanoTime();
+                nextScanNanos.put(
+                        type.id(),
+                        endNanos + Math.min(SCAN_PAUSE_NANOS_MAX, SCAN_PAUSE_FACTOR * (endNanos - startNanos)));
+            }
         }
         runHistory.trimFinishedRuns(contents, type);
         pollBackoff.recordPoll(type.id(), hasChanged, statsBeforeScan.depth() == 0);
+    }
+
+    /** Whether every message that has left the queue between two readings of its counters was acknowledged. */
+    private static boolean leftOnlyByAck(QueueStats.Counts before, QueueStats.Counts after) {
+        return after.acked() >= before.acked()
+                && after.deadLettered() == before.deadLettered()
+                && after.removed() == before.removed()
+                && after.purged() == before.purged();
+    }
+
+    /**
+     * Updates the runs of the queue's first page, and completes the older runs whose messages have vanished. The
+     * checkpoint advances only by these changes, so that the next scan finds the others. Returns false, and changes
+     * nothing, if a vanished message may not have been acknowledged.
+     */
+    private boolean reconcileHead(JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint checkpoint) {
+        MessagePage head = queues.messages(type.queue(), PAGE_MESSAGES, Optional.empty());
+        long lastId = head.cursor().isEmpty()
+                ? Long.MAX_VALUE
+                : head.messages().stream().mapToLong(StoredMessage::messageId).max().orElse(0);
+        Map<String, JobRun> runsInQueue = deriveRuns(contents, type, head.messages().iterator());
+        List<JobRun> missing = contents.runs(type.id(), JobStore.Group.OPEN).stream()
+                .filter(run -> run.state().messageId() != 0 && run.state().messageId() <= lastId)
+                .filter(run -> !runsInQueue.containsKey(run.id()))
+                .toList();
+        addRunsOfExistingMessages(contents, type, missing, runsInQueue);
+        QueueStats stats = runHistory.statsOrCreateQueue(type);
+        if (!leftOnlyByAck(checkpoint.counts(), stats.counts())) {
+            return false;
+        }
+        List<JobRun> completed = missing.stream()
+                .filter(run -> !runsInQueue.containsKey(run.id()))
+                .map(run -> inferFinalStatus(type, run, checkpoint.counts(), stats, /* unobservedDeliveries= */ 0))
+                .toList();
+        List<JobRun> changed = Stream.concat(
+                        runsInQueue.values().stream().filter(run -> !contents.isStored(run)), completed.stream())
+                .toList();
+        if (!changed.isEmpty()) {
+            runHistory.saveAndNotify(
+                    contents,
+                    type,
+                    changed,
+                    List.of(checkpointWith(contents, changed, completed.size(), /* removed= */ 0)));
+        }
+        return true;
+    }
+
+    /** Looks up the messages of runs that a scan has not met, and adds the runs of those that exist. */
+    private void addRunsOfExistingMessages(
+            JobStore.Contents contents, JobType type, List<JobRun> missing, Map<String, JobRun> runsInQueue) {
+        Map<Long, JobRun> runsByMessage = new LinkedHashMap<>();
+        missing.stream()
+                .filter(run -> run.state().messageId() != 0 && !runsInQueue.containsKey(run.id()))
+                .forEach(run -> runsByMessage.put(run.state().messageId(), run));
+        for (StoredMessage message : runHistory.peekAll(type, List.copyOf(runsByMessage.values()))) {
+            runsInQueue.put(
+                    Objects.requireNonNull(runsByMessage.get(message.messageId())).id(),
+                    runHistory.deriveRunFromMessage(contents, type, message));
+        }
     }
 
     /**
@@ -102,7 +199,7 @@ final class JobRunTracker {
      */
     private void reconcile(
             JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint checkpoint, QueueStats statsBeforeScan) {
-        Map<String, JobRun> runsInQueue = scanQueue(contents, type);
+        Map<String, JobRun> runsInQueue = deriveRuns(contents, type, messages(type).iterator());
         // Also check dead runs if dead letters have left the queue, because a worker can finish a redriven job between
         // two polls.
         boolean checksDeadRuns = !type.runsInServer()
@@ -122,19 +219,14 @@ final class JobRunTracker {
                     .map(letter -> runHistory.deriveRunFromMessage(contents, type, letter))
                     .forEach(run -> runsInQueue.putIfAbsent(run.id(), run));
         }
-        missing.stream()
-                .filter(run -> run.state().messageId() != 0 && !runsInQueue.containsKey(run.id()))
-                .forEach(run -> runHistory
-                        .peek(type, run.state().messageId())
-                        .ifPresent(found -> runsInQueue.put(
-                                run.id(), runHistory.deriveRunFromMessage(contents, type, found.message()))));
+        addRunsOfExistingMessages(contents, type, missing, runsInQueue);
         QueueStats statsAfterScan = runHistory.statsOrCreateQueue(type);
         boolean countersWereStable = statsAfterScan.counts().equals(statsBeforeScan.counts());
         List<JobRun> changed = new ArrayList<>();
         long attributedDeliveries = checkpoint.reported();
         for (JobRun run : runsInQueue.values()) {
             attributedDeliveries += unrecordedAttempts(contents, run);
-            if (!contents.find(JobRun.class, run.id()).equals(Optional.of(run))) {
+            if (!contents.isStored(run)) {
                 changed.add(run);
             }
         }
@@ -167,11 +259,11 @@ final class JobRunTracker {
     }
 
     /** Derives the runs of the queued messages, by run ID. Untracked messages are skipped once the history is full. */
-    private Map<String, JobRun> scanQueue(JobStore.Contents contents, JobType type) {
+    private Map<String, JobRun> deriveRuns(JobStore.Contents contents, JobType type, Iterator<StoredMessage> messages) {
         Map<String, JobRun> runsInQueue = new LinkedHashMap<>();
         long remainingCapacity = runHistory.remainingRunCapacity(contents, type);
-        for (Iterator<StoredMessage> all = messages(type).iterator(); all.hasNext(); ) {
-            StoredMessage message = all.next();
+        while (messages.hasNext()) {
+            StoredMessage message = messages.next();
             if (JobRunHistory.findRun(contents, type, message).isPresent() || remainingCapacity-- > 0) {
                 JobRun run = runHistory.deriveRunFromMessage(contents, type, message);
                 runsInQueue.putIfAbsent(run.id(), run);

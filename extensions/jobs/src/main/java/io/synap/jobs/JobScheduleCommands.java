@@ -10,14 +10,18 @@ import static io.synap.jobs.descriptor.JobScheduleDescriptors.JITTER_MS;
 import static io.synap.jobs.descriptor.JobScheduleDescriptors.LATE_MS_MAX;
 import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED;
 import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.OVERLAP;
 import static io.synap.jobs.descriptor.JobScheduleDescriptors.TIME_ZONE;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.PAUSED;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.UPSERT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.ExtensionFeatureLevel;
+import io.synap.extension.command.AsyncCall;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -34,6 +38,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -45,6 +50,9 @@ final class JobScheduleCommands {
     private static final int SCHEDULES_MAX = 1000;
     private static final int SCHEDULES_PER_TYPE_MAX = 100;
     private static final int PAYLOAD_BYTES_MAX = 8 << 10;
+    /** The server's {@code FeatureLevel.SCHEDULE_OVERLAP}. A leader of an earlier version would ignore the setting. */
+    private static final int OVERLAP_FEATURE_LEVEL = 9;
+
     private static final long TIME_MAX = Instant.parse("9000-01-01T00:00:00Z").toEpochMilli();
     /**
      * A schedule position further in the future than this stems from a wrong clock, and is reset when the schedule is
@@ -65,6 +73,7 @@ final class JobScheduleCommands {
     private final JobStore jobStore;
     private final JobScheduler scheduler;
     private final JobRunCommands runCommands;
+    private final ExtensionFeatureLevel features;
     private final Runnable onChange;
 
     JobScheduleCommands(
@@ -72,7 +81,9 @@ final class JobScheduleCommands {
             JobStore jobStore,
             JobScheduler scheduler,
             JobRunCommands runCommands,
+            ExtensionFeatureLevel features,
             Runnable onChange) {
+        this.features = features;
         this.store = store;
         this.jobStore = jobStore;
         this.scheduler = scheduler;
@@ -80,7 +91,7 @@ final class JobScheduleCommands {
         this.onChange = onChange;
     }
 
-    void register(ExtensionHandler.Registry handlers) {
+    void register(ExtensionHandler.Registry handlers, JobGroupCommit groupCommit) {
         handlers.add(
                 JobScheduleDescriptors.CREATE_SCHEDULE,
                 request -> jobStore.callLocked(contents -> create(contents, request)));
@@ -98,9 +109,7 @@ final class JobScheduleCommands {
                         contents -> delete(contents, findAuthorized(contents, request, ID, Permission.CONFIGURE))));
         handlers.add(JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true));
         handlers.add(JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false));
-        handlers.add(
-                JobScheduleDescriptors.RUN_SCHEDULE,
-                request -> jobStore.callLocked(contents -> triggerNow(contents, request)));
+        handlers.add(JobScheduleDescriptors.RUN_SCHEDULE, groupCommit.queueing(this::triggerNow));
         handlers.add(JobScheduleDescriptors.GET_TIMES, this::listNextTicks);
     }
 
@@ -124,7 +133,11 @@ final class JobScheduleCommands {
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
         JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE);
         String id = LogProjectStore.checkId("schedule", request.text(ID));
-        if (scheduler.find(contents, id).isPresent()) {
+        Optional<JobSchedule> existing = scheduler.find(contents, id);
+        if (request.flag(UPSERT) && existing.isPresent() && existing.get().type().equals(type.id())) {
+            return redeclare(contents, existing.get(), request);
+        }
+        if (existing.isPresent()) {
             throw new SynapException(ErrorCode.SCHEDULE_EXISTS, "a schedule has the id '" + id + "' already");
         }
         List<JobSchedule> all = scheduler.all(contents);
@@ -137,19 +150,33 @@ final class JobScheduleCommands {
         }
         scheduler.requireCapacity(contents);
         JobSchedule defaults = JobSchedule.of(id, type.id(), request.text(CRON), store.nowMillis());
-        return ExtensionReply.of(toJson(applyRequestAndSave(contents, defaults, request, request.flag(PAUSED))));
+        JobSchedule requested = applyRequest(contents, defaults, request, request.flag(PAUSED));
+        return ExtensionReply.of(toJson(save(contents, defaults, requested)));
+    }
+
+    /** Applies a declaration to an existing schedule, which stays paused or active. An unchanged one writes nothing. */
+    private ExtensionReply redeclare(JobStore.Contents contents, JobSchedule before, ExtensionRequest request) {
+        JobSchedule requested = applyRequest(contents, before, request, before.paused());
+        return changedReply(request, requested.equals(before) ? before : save(contents, before, requested));
     }
 
     private ExtensionReply update(ExtensionRequest request, Predicate<JobSchedule> paused) {
         return jobStore.callLocked(contents -> {
             JobSchedule before = findAuthorized(contents, request, ID, Permission.CONFIGURE);
-            JobSchedule saved = applyRequestAndSave(contents, before, request, paused.test(before));
-            return ExtensionReply.of(JobReplyFieldFilter.restrictToCaller(
-                    request, saved.type(), toJson(saved), FIELDS_WITHOUT_READ_PERMISSION));
+            JobSchedule requested = applyRequest(contents, before, request, paused.test(before));
+            return changedReply(request, save(contents, before, requested));
         });
     }
 
-    private JobSchedule applyRequestAndSave(
+    private ExtensionReply changedReply(ExtensionRequest request, JobSchedule schedule) {
+        return ExtensionReply.of(
+                200,
+                JobReplyFieldFilter.restrictToCaller(
+                        request, schedule.type(), toJson(schedule), FIELDS_WITHOUT_READ_PERMISSION));
+    }
+
+    /** Returns the schedule with the request's settings, at its former position. */
+    private static JobSchedule applyRequest(
             JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
         JobType type = JobTypeRegistry.find(contents, before.type());
         if (!paused || request.has(PAYLOAD)) {
@@ -158,7 +185,7 @@ final class JobScheduleCommands {
         }
         JsonNode payload = JobRunCommands.boundedJsonArgument(request, PAYLOAD, PAYLOAD_BYTES_MAX);
         MaintenanceJobs.validatePayload(type, payload);
-        JobSchedule requested = new JobSchedule(
+        return new JobSchedule(
                 before.id(),
                 before.type(),
                 request.text(CRON, before.cron()),
@@ -168,11 +195,19 @@ final class JobScheduleCommands {
                 request.choice(MISSED, before.missed(), JobSchedule.POLICIES),
                 (int) request.integer(MISSED_MAX, before.missedMax()),
                 request.integer(LATE_MS_MAX, before.lateMsMax()),
+                request.choice(OVERLAP, before.overlap(), List.of(JobSchedule.OVERLAP_ALLOW, JobSchedule.OVERLAP_SKIP))
+                        .equals(JobSchedule.OVERLAP_SKIP),
                 paused,
                 before.createdMs(),
                 before.position());
+    }
+
+    private JobSchedule save(JobStore.Contents contents, JobSchedule before, JobSchedule requested) {
         long now = store.nowMillis();
         var _ = requireFutureTick(requested.cronExpression(), now);
+        if (requested.skipsOverlap()) {
+            features.use(OVERLAP_FEATURE_LEVEL);
+        }
         long resumeAfterMillis = before.position().afterMs();
         // A resumed or retimed schedule does not catch up on past ticks.
         if (before.paused()
@@ -183,14 +218,14 @@ final class JobScheduleCommands {
                     ? now
                     : Math.max(resumeAfterMillis, now);
         }
-        JobSchedule schedule = requested.resumingAfter(resumeAfterMillis, paused);
+        JobSchedule schedule = requested.resumingAfter(resumeAfterMillis, requested.paused());
         // Unlike commit, putDurably succeeds when memory is full. Use it unless the schedule grows, so that an operator
         // can still pause it.
         if (scheduler.find(contents, before.id()).isPresent()
                 && requested.payload().length() <= before.payload().length()) {
-            contents.putDurably(schedule);
+            contents.putDurably(List.of(schedule));
         } else {
-            var _ = contents.commit(List.of(schedule), List.of());
+            var _ = contents.commit(new JobTransaction().put(schedule));
         }
         onChange.run();
         return schedule;
@@ -211,14 +246,10 @@ final class JobScheduleCommands {
         return ExtensionReply.deleted(schedule.id());
     }
 
-    private ExtensionReply triggerNow(JobStore.Contents contents, ExtensionRequest request) {
-        JobSchedule schedule = findAuthorized(contents, request, ID, Permission.WRITE);
-        return runCommands.start(
-                contents,
-                request,
-                JobTypeRegistry.find(contents, schedule.type()),
-                schedule.id(),
-                schedule.payloadJson());
+    private boolean triggerNow(JobBatch batch, AsyncCall call) {
+        JobSchedule schedule = findAuthorized(batch.contents(), call.request(), ID, Permission.WRITE);
+        JobType type = JobTypeRegistry.find(batch.contents(), schedule.type());
+        return runCommands.start(batch, call, type, schedule.id(), schedule.payloadJson());
     }
 
     private ExtensionReply list(ExtensionRequest request) {
@@ -271,6 +302,7 @@ final class JobScheduleCommands {
                         .put("missed", schedule.missed())
                         .put("missed_max", schedule.missedMax())
                         .put("late_ms_max", schedule.lateMsMax())
+                        .put("overlap", schedule.overlap())
                         .put("paused", schedule.paused())
                         .put("created_ms", schedule.createdMs())
                         .put("next_ms", JobReplyFieldFilter.orNull(nextTickMillis(schedule)))
@@ -280,6 +312,7 @@ final class JobScheduleCommands {
                         .put(
                                 "last_missed_ms",
                                 JobReplyFieldFilter.orNull(schedule.position().lastMissedMs()))
+                        .put("last_skipped_ms", JobReplyFieldFilter.orNull(schedule.position().lastSkippedMs()))
                         .put("last_error", scheduler.error(schedule)))
                 .set("payload", schedule.payloadJson());
     }

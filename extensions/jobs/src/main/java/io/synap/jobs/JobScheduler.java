@@ -9,6 +9,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,12 +33,14 @@ final class JobScheduler {
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
+    private final JobRunTracker runTracker;
     /** The last publish error by schedule id. */
     private final Map<String, String> errors = new ConcurrentHashMap<>();
     /** The built-in schedules. A stored schedule with the same id overrides its default. */
     private volatile List<JobSchedule> defaults = List.of();
 
-    JobScheduler(LogProjectStore store, JobSettings settings, JobStore jobStore, JobRunHistory runs) {
+    JobScheduler(LogProjectStore store, JobSettings settings, JobStore jobStore, JobRunHistory runs, JobRunTracker runTracker) {
+        this.runTracker = runTracker;
         this.settings = settings;
         this.store = store;
         this.jobStore = jobStore;
@@ -137,7 +140,9 @@ final class JobScheduler {
         // catchUpTicksMax missed ticks are published.
         long skippedUntilMillis = cron.startOfLastTicks(
                 schedule.catchUpTicksMax(), previousPosition.afterMs(), now - schedule.lateMsMax());
-        long[] ticks = cron.ticks(skippedUntilMillis, now).limit(capacity).toArray();
+        long[] dueTicks = cron.ticks(skippedUntilMillis, now).limit(capacity).toArray();
+        int overlapping = countOverlappingTicks(contents, type, schedule, dueTicks.length);
+        long[] ticks = Arrays.copyOfRange(dueTicks, overlapping, dueTicks.length);
         JsonNode payload = schedule.payloadJson();
         List<UnpublishedJob> jobs = LongStream.of(ticks)
                 // Skip ticks that an earlier schedule with this id published before the clock was set back.
@@ -152,13 +157,14 @@ final class JobScheduler {
                         schedule.dueMillis(tick)))
                 .toList();
         boolean hasMissed = skippedUntilMillis > previousPosition.afterMs();
-        long handledUntilMillis = ticks.length == 0 ? skippedUntilMillis : ticks[ticks.length - 1];
+        long handledUntilMillis = dueTicks.length == 0 ? skippedUntilMillis : dueTicks[dueTicks.length - 1];
         JobSchedule.Position position = new JobSchedule.Position(
                 handledUntilMillis,
                 cron.nextTickAfter(handledUntilMillis),
                 ticks.length == 0 ? previousPosition.lastTickMs() : handledUntilMillis,
-                hasMissed ? skippedUntilMillis : previousPosition.lastMissedMs());
-        runs.publish(contents, type, jobs, List.of(schedule.withPosition(position, /* isPaused= */ false)));
+                hasMissed ? skippedUntilMillis : previousPosition.lastMissedMs(),
+                overlapping == 0 ? previousPosition.lastSkippedMs() : dueTicks[overlapping - 1]);
+        runs.publishTicks(contents, type, jobs, schedule.withPosition(position, /* isPaused= */ false));
         if (hasMissed) {
             LOG.warn(
                     "the schedule {} has missed its ticks from {} to {}",
@@ -167,5 +173,25 @@ final class JobScheduler {
                     Instant.ofEpochMilli(skippedUntilMillis));
         }
         return position.nextMs();
+    }
+
+    /**
+     * Returns how many of the due ticks are skipped to avoid an overlap: all while a job of the schedule is unfinished,
+     * and otherwise all but the latest.
+     */
+    private int countOverlappingTicks(JobStore.Contents contents, JobType type, JobSchedule schedule, int dueTicks) {
+        if (!schedule.skipsOverlap() || dueTicks == 0) {
+            return 0;
+        }
+        if (hasOpenRun(contents, schedule)) {
+            // The history lags behind a worker that only acknowledges.
+            runTracker.synchronize(contents, type);
+        }
+        return hasOpenRun(contents, schedule) ? dueTicks : dueTicks - 1;
+    }
+
+    private static boolean hasOpenRun(JobStore.Contents contents, JobSchedule schedule) {
+        return contents.runs(schedule.type(), JobStore.Group.OPEN).stream()
+                .anyMatch(run -> run.schedule().equals(schedule.id()));
     }
 }

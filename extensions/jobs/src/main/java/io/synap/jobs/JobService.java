@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
@@ -13,6 +14,8 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -29,13 +32,18 @@ public final class JobService implements ExtensionService {
      */
     private static final int PAUSE_FACTOR = 4;
 
+    /** The pause between two polls for the end of awaited jobs. */
+    private static final long AWAITED_PAUSE_MILLIS = 25;
+
     /**
-     * The dependencies of the built-in jobs.
+     * The dependencies of the built-in jobs and the schedules.
      *
      * @param removeProject removes a project with all it has, if it passes the test
      */
     public record Dependencies(
-            RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
+            RequestRollupJob rollups,
+            BiPredicate<String, Predicate<LogProjectDefinition>> removeProject,
+            ExtensionFeatureLevel features) {}
 
     private final JobCounters counters;
     private final JobStore jobStore;
@@ -45,6 +53,14 @@ public final class JobService implements ExtensionService {
     private final JobDispatcher dispatcher;
     private final PollingLoop historyLoop = new PollingLoop("history", this::pollQueues);
     private final PollingLoop schedulerLoop;
+    private final JobWaiters waiters;
+    private final JobGroupCommit groupCommit;
+    private final PollingLoop waitLoop = new PollingLoop("wait poll", this::pollAwaitedQueues);
+
+    /** Whether the wait loop has found no waiter, and needs a wake-up for the next one. */
+    private final AtomicBoolean isWaitLoopIdle = new AtomicBoolean(true);
+
+    private volatile boolean started;
 
     /** Registers the command handlers without starting background work. */
     public JobService(
@@ -56,7 +72,8 @@ public final class JobService implements ExtensionService {
             Dependencies dependencies,
             ExtensionHandler.Registry handlers) {
         this.counters = counters;
-        jobStore = new JobStore(store.client());
+        waiters = new JobWaiters(store.clock(), this::onWait);
+        jobStore = new JobStore(store.client(), waiters);
         JobRunHistory runs = new JobRunHistory(store, settings, counters, notifier, this::onTypeActivity);
         runTracker = new JobRunTracker(store, counters, runs, pollBackoff);
         WebhookClient webhooks = new WebhookClient(
@@ -67,16 +84,21 @@ public final class JobService implements ExtensionService {
                 store,
                 runs,
                 new JobExecutor(store, jobStore, runs, new MaintenanceJobs(store, jobStore, dependencies), webhooks));
-        JobScheduler scheduler = new JobScheduler(store, settings, jobStore, runs);
+        JobScheduler scheduler = new JobScheduler(store, settings, jobStore, runs, runTracker);
         schedulerLoop = new PollingLoop("scheduler", scheduler::publishDue);
-        JobRunCommands runCommands = new JobRunCommands(store, jobStore, runs);
-        runCommands.register(handlers);
-        new JobTypeCommands(store, counters, jobStore, runs, webhooks).register(handlers);
-        new JobScheduleCommands(store, jobStore, scheduler, runCommands, schedulerLoop::wake).register(handlers);
+        groupCommit = new JobGroupCommit(jobStore, settings, contents -> new JobBatch(contents, runs));
+        ExtensionHandler.Registry ordered = groupCommit.inOrder(handlers);
+        JobRunCommands runCommands = new JobRunCommands(store, jobStore, runs, runTracker, waiters, dispatcher);
+        runCommands.register(ordered, groupCommit);
+        new JobReportCommand(store, jobStore, runs).register(ordered, groupCommit);
+        new JobTypeCommands(store, counters, jobStore, runs, webhooks).register(ordered);
+        new JobScheduleCommands(store, jobStore, scheduler, runCommands, dependencies.features(), schedulerLoop::wake)
+                .register(ordered, groupCommit);
     }
 
     /** The runs in the history that have this correlation id and that the caller may read, the oldest first. */
     public List<JobRun> correlated(String correlationId, ExtensionRequest.Caller caller) {
+        groupCommit.awaitQueued();
         return jobStore.callLocked(contents -> contents.list(JobRun.class)).stream()
                 .filter(run -> run.correlationId().equals(correlationId))
                 .filter(run -> caller.hasQueuePermission(Permission.READ, JobType.queue(run.type())))
@@ -86,6 +108,7 @@ public final class JobService implements ExtensionService {
 
     @Override
     public void start() {
+        started = true;
         dispatcher.start();
         historyLoop.start();
         schedulerLoop.start();
@@ -93,17 +116,54 @@ public final class JobService implements ExtensionService {
 
     @Override
     public void stop() {
+        started = false;
         schedulerLoop.stop();
         historyLoop.stop();
         dispatcher.stop();
+        waiters.endAll();
         counters.waiting.clear();
     }
 
-    private void onTypeActivity(String type) {
-        dispatcher.wake(type);
-        if (pollBackoff.markDue(type)) {
+    @Override
+    public void close() {
+        groupCommit.close();
+        waitLoop.stop();
+    }
+
+    private void onTypeActivity(JobType type) {
+        if (type.runsInServer()) {
+            dispatcher.wake(type.id());
+        }
+        if (pollBackoff.markDue(type.id())) {
             historyLoop.wake();
         }
+    }
+
+    private void onWait() {
+        if (isWaitLoopIdle.getAndSet(false)) {
+            waitLoop.start();
+            waitLoop.wake();
+        }
+    }
+
+    /**
+     * Looks for awaited jobs that have ended without a request to this service, such as by {@code queue.ack}. On a
+     * replica, the refresh of the store finds them.
+     */
+    private long pollAwaitedQueues() {
+        // The flag is set before the check, so that a wait that begins in between wakes the loop.
+        isWaitLoopIdle.set(true);
+        Set<String> types = waiters.awaitedTypes();
+        if (types.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        isWaitLoopIdle.set(false);
+        long start = System.nanoTime();
+        jobStore.runLocked(contents -> types.stream()
+                .filter(_ -> started)
+                .flatMap(type -> contents.find(JobType.class, type).stream())
+                .forEach(type -> runTracker.pollQueueIfJobEnded(contents, type)));
+        return Math.max(AWAITED_PAUSE_MILLIS, (System.nanoTime() - start) / 1_000_000);
     }
 
     private long pollQueues() {

@@ -3,7 +3,6 @@ package io.synap.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.synap.client.SynapClient;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.From;
@@ -16,22 +15,29 @@ import io.synap.client.wire.Value;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.StorageCalls;
+import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,9 +47,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #callLocked} or {@link #runLocked}. Both take the store's lock and first catch up with the room. Job results
  * are not cached, but read on demand.
  *
- * <p>There are three ways to write an item. {@code commit} stores items and publishes their queue messages in one
- * transaction, and waits for the disk. {@code putDurably} stores one type or schedule without a transaction, and waits
- * for the disk. {@code putHistory} stores run history without a transaction, and does not wait for the disk.
+ * <p>There are three ways to write an item. {@code commit} stores items, and publishes and acknowledges queue messages,
+ * in one transaction, and waits for the disk. {@code putDurably} stores items without a transaction, and waits for the
+ * disk. {@code putHistory} stores run history without a transaction, and does not wait for the disk.
  *
  * <p>All three are fenced: the server refuses the write if another leader has written since the cache was refreshed. A
  * transaction watches the room's next offset; the other writes use explicit stream ids.
@@ -71,7 +77,34 @@ final class JobStore {
      * @param exact whether the counters stayed unchanged while the messages were read
      */
     record QueueCheckpoint(String id, QueueStats.Counts counts, long inFlight, long reported, boolean exact)
-            implements Item {}
+            implements Item {
+        /** Adds deliveries, acknowledgements and removals that the history has recorded outside a scan of the queue. */
+        QueueCheckpoint plus(long deliveries, long acked, long removed) {
+            QueueStats.Counts sum = new QueueStats.Counts(
+                    counts.published(),
+                    counts.deduplicated(),
+                    counts.delivered(),
+                    counts.acked() + acked,
+                    counts.nacked(),
+                    counts.rejected(),
+                    counts.leasesExpired(),
+                    counts.expired(),
+                    counts.deadLettered(),
+                    counts.redriven(),
+                    counts.deadLettersDropped(),
+                    counts.removed() + removed,
+                    counts.purged());
+            return new QueueCheckpoint(id, sum, inFlight, reported + deliveries, exact);
+        }
+    }
+
+    /** Observes the cache. It is called under the store's lock. */
+    interface RunListener {
+        /** @param result reads the run's result */
+        void onStored(JobRun run, Supplier<Optional<JsonNode>> result);
+
+        void onRemoved(JobRun run);
+    }
 
     /**
      * The categories of a job type's runs: unfinished, dead-lettered, and otherwise finished. Each category has its own
@@ -95,22 +128,38 @@ final class JobStore {
             QueueCheckpoint.class,
             "seen");
 
-    /** A cached item with the offset of its event. The item is null for a job result or an unknown kind. */
-    private record CachedItem(long offset, @Nullable Item item) {}
+    /** A cached item with the position of its event. The item is null for a job result or an unknown kind. */
+    private record CachedItem(long offset, String streamId, @Nullable Item item) {}
+
+    private record MessageKey(String type, long messageId) {
+        static MessageKey of(JobRun run) {
+            return new MessageKey(run.type(), run.state().messageId());
+        }
+    }
 
     private final SynapClient durableClient;
     private final CompactedTable table;
+    private final RunListener listener;
     private final Contents contents = new Contents();
 
-    JobStore(SynapClient client) {
+    /** Fair, so that consecutive batches of requests do not starve the other threads. */
+    private final Lock lock = new ReentrantLock(/* fair= */ true);
+
+    JobStore(SynapClient client, RunListener listener) {
         durableClient = client.durable(Durability.DISK);
         table = new CompactedTable(client, ROOM);
+        this.listener = listener;
     }
 
     /** Refreshes the cache and applies {@code action} to it, under the store's lock. */
-    synchronized <T> T callLocked(Function<Contents, T> action) {
-        contents.refresh();
-        return action.apply(contents);
+    <T> T callLocked(Function<Contents, T> action) {
+        lock.lock();
+        try {
+            contents.refresh();
+            return action.apply(contents);
+        } finally {
+            lock.unlock();
+        }
     }
 
     void runLocked(Consumer<Contents> action) {
@@ -134,6 +183,10 @@ final class JobStore {
         private final NavigableMap<String, CachedItem> items = new TreeMap<>();
         /** The runs by type and group, ordered by their last change. */
         private final Map<String, Map<String, JobRun>> runsByTypeAndGroup = new HashMap<>();
+
+        private final Map<MessageKey, JobRun> openRunsByMessage = new HashMap<>();
+        /** The ids of the runs whose cached state is ahead of the stored one. */
+        private final Set<String> unstoredRuns = new HashSet<>();
 
         /** The epoch of the room, which changes when the room is recreated, or 0 if the room does not exist. */
         private long epoch;
@@ -169,47 +222,56 @@ final class JobStore {
                             .value());
         }
 
+        /** Finds the open run of a message. It is absent until the history knows the message's id. */
+        Optional<JobRun> findOpenRun(String type, long messageId) {
+            return Optional.ofNullable(openRunsByMessage.get(new MessageKey(type, messageId)));
+        }
+
+        /** Whether the room has exactly this state of the run. */
+        boolean isStored(JobRun run) {
+            return !unstoredRuns.contains(run.id())
+                    && find(JobRun.class, run.id()).equals(Optional.of(run));
+        }
+
         /**
-         * Atomically stores items and publishes jobs with their runs, and waits until they are on disk. A queue can
-         * still refuse a message if a client has just filled or deleted the queue.
+         * Executes a transaction, and waits until it is on disk. A queue can still refuse messages if a client has just
+         * filled or deleted the queue.
          *
-         * @return the queue's response for each job: {@code message_id} or {@code error}
-         * @throws SynapException OVERLOADED if another leader has written
+         * @return the queue's response to each {@link JobTransaction#publish}. Empty if nothing was executed, because
+         *     another leader has written or a receipt is invalid; the cache is then refreshed
          */
-        List<Value> commit(List<? extends Item> changed, List<UnpublishedJob> jobs) {
+        Optional<List<Value>> tryCommit(JobTransaction transaction) {
             createRoomIfAbsent();
-            List<Item> all = new ArrayList<>(changed);
-            ArrayNode commands = SnakeCaseJson.MAPPER.createArrayNode();
-            jobs.forEach(job -> all.add(job.run()));
-            ArrayNode events = commands.addObject()
-                    .put("command", "stream.mpublish")
-                    .putObject("payload")
-                    .put("room", ROOM)
-                    .putArray("events");
-            all.forEach(item -> events.addObject()
-                    .put("event", KINDS.get(item.getClass()))
-                    .put("key", key(item.getClass(), item.id()))
-                    .put("data", new String(SnakeCaseJson.write(item), UTF_8)));
-            // The items come first, because nothing is written after a message that its queue refuses.
-            jobs.forEach(
-                    job -> commands.addObject().put("command", "queue.publish").set("payload", job.publishArguments()));
-            Value response = Caller.await(durableClient.command(
-                    "transaction.run",
-                    Arguments.none()
-                            .json("commands", commands.toString())
-                            .object("watch_rooms", Arguments.none().integer(ROOM, nextOffset))));
-            if (!response.get("success").flag()) {
-                throw CompactedTable.leaderChanged();
+            List<Item> changed = transaction.items();
+            List<String> streamIds = nextStreamIds(changed.size());
+            List<Arguments> events = new ArrayList<>();
+            for (int i = 0; i < changed.size(); i++) {
+                Item item = changed.get(i);
+                events.add(Arguments.none()
+                        .text("event", Objects.requireNonNull(KINDS.get(item.getClass())))
+                        .text("key", key(item.getClass(), item.id()))
+                        .text("stream_id", streamIds.get(i))
+                        .text("data", new String(SnakeCaseJson.write(item), UTF_8)));
             }
-            List<Value> results = response.get("results").elements();
-            Value stored = results.getFirst();
-            if (!stored.get("code").isNull()) {
-                throw new SynapException(
-                        ErrorCode.valueOf(stored.get("code").text()),
-                        stored.get("error").text());
+            List<String> removedKeys = keysOf(transaction.removedRuns());
+            Arguments request = transaction.toArguments(
+                    events, removedKeys.stream().map(key -> cached(key).streamId()).toList(), nextOffset);
+            Optional<JobTransaction.Outcome> outcome =
+                    transaction.outcomeOf(Caller.await(durableClient.command("transaction.run", request)));
+            if (outcome.isEmpty()) {
+                refresh();
+                return Optional.empty();
             }
-            refresh();
-            return results.subList(1, results.size());
+            cacheWritten(changed, streamIds, outcome.get().lastOffset());
+            if (outcome.get().hasRemoved()) {
+                removedKeys.forEach(this::removeFromCache);
+            }
+            return Optional.of(outcome.get().publishResponses());
+        }
+
+        /** @throws SynapException OVERLOADED if another leader has written */
+        List<Value> commit(JobTransaction transaction) {
+            return tryCommit(transaction).orElseThrow(CompactedTable::leaderChanged);
         }
 
         /**
@@ -218,32 +280,70 @@ final class JobStore {
          * write instead: they are refused if another leader has written.
          */
         void putHistory(List<? extends Item> changed) {
-            createRoomIfAbsent();
-            table.putAfter(lastStreamId, changed.stream().map(JobStore::row).toList());
-            refresh();
+            put(table, changed);
         }
 
-        /**
-         * Stores a type or a schedule, even when memory is full, and waits until it is on disk. The write is fenced
-         * like {@link #putHistory}.
-         */
-        void putDurably(Item item) {
+        /** Like {@link #putHistory}, but waits until the items are on disk. */
+        void putDurably(List<? extends Item> changed) {
+            put(table.durable(), changed);
+        }
+
+        private void put(CompactedTable target, List<? extends Item> changed) {
             createRoomIfAbsent();
-            table.durable().putAfter(lastStreamId, List.of(row(item)));
-            refresh();
+            long lastOffset =
+                    target.putAfter(lastStreamId, changed.stream().map(JobStore::row).toList());
+            cacheWritten(changed, nextStreamIds(changed.size()), lastOffset);
+        }
+
+        private List<String> nextStreamIds(int count) {
+            return Stream.iterate(StreamIds.next(lastStreamId), StreamIds::next)
+                    .limit(count)
+                    .toList();
+        }
+
+        /** Caches the items of a fenced write, which need not be read again, because nothing was written in between. */
+        private void cacheWritten(List<? extends Item> written, List<String> streamIds, long lastOffset) {
+            Map<String, JsonNode> results = new HashMap<>();
+            nextOffset = lastOffset + 1;
+            lastStreamId = streamIds.getLast();
+            for (int i = 0; i < written.size(); i++) {
+                Item item = written.get(i);
+                if (item instanceof Result result) {
+                    results.put(result.id(), result.value());
+                }
+                putInCache(
+                        key(item.getClass(), item.id()),
+                        new CachedItem(
+                                nextOffset - written.size() + i,
+                                streamIds.get(i),
+                                item instanceof Result ? null : item));
+            }
+            for (Item item : written) {
+                if (item instanceof JobRun run) {
+                    listener.onStored(
+                            run,
+                            () -> Optional.ofNullable(results.get(run.id())).or(() -> readResult(run.id())));
+                }
+            }
         }
 
         private void createRoomIfAbsent() {
             if (epoch == 0) {
                 table.create();
+                refresh();
             }
         }
 
         /** Updates a run in the cache only. Use this for state that can be derived again. */
         void updateCached(JobRun run) {
             String key = key(JobRun.class, run.id());
-            putInCache(
-                    key, new CachedItem(Objects.requireNonNull(items.get(key)).offset(), run));
+            CachedItem stored = cached(key);
+            putInCache(key, new CachedItem(stored.offset(), stored.streamId(), run));
+            unstoredRuns.add(run.id());
+        }
+
+        private CachedItem cached(String key) {
+            return Objects.requireNonNull(items.get(key));
         }
 
         /** Removes an item, and waits until the removal is on disk. */
@@ -253,9 +353,15 @@ final class JobStore {
 
         /** Removes runs with their results, without waiting for the disk. */
         void removeRuns(List<JobRun> runs) {
-            for (Class<?> kind : List.of(Result.class, JobRun.class)) {
-                removeKeys(table, runs.stream().map(run -> key(kind, run.id())).toList());
-            }
+            removeKeys(table, keysOf(runs));
+        }
+
+        /** Returns the stored keys of runs. Results come first, so that none outlasts its run. */
+        private List<String> keysOf(List<JobRun> runs) {
+            return Stream.of(Result.class, JobRun.class)
+                    .flatMap(kind -> runs.stream().map(run -> key(kind, run.id())))
+                    .filter(items::containsKey)
+                    .toList();
         }
 
         /**
@@ -268,29 +374,41 @@ final class JobStore {
                     .gather(Gatherers.windowFixed(REMOVALS_IN_FLIGHT_MAX))
                     .forEach(batch -> {
                         batch.stream()
-                                .map(key -> target.removeAsync(
-                                        Objects.requireNonNull(items.get(key)).offset()))
+                                .map(key -> target.removeAsync(cached(key).offset()))
                                 .toList()
                                 .forEach(Caller::await);
-                        batch.forEach(key -> removeFromGroup(items.remove(key)));
+                        batch.forEach(this::removeFromCache);
                     });
         }
 
         private void putInCache(String key, CachedItem stored) {
-            removeFromGroup(items.put(key, stored));
+            removeFromIndexes(items.put(key, stored));
             if (stored.item() instanceof JobRun run) {
                 runsByTypeAndGroup
                         .computeIfAbsent(groupKey(run), _ -> new LinkedHashMap<>())
                         .put(run.id(), run);
+                if (run.isOpen() && run.state().messageId() != 0) {
+                    openRunsByMessage.put(MessageKey.of(run), run);
+                }
             }
         }
 
-        private void removeFromGroup(@Nullable CachedItem stored) {
+        private void removeFromCache(String key) {
+            CachedItem removed = items.remove(key);
+            removeFromIndexes(removed);
+            if (removed != null && removed.item() instanceof JobRun run) {
+                listener.onRemoved(run);
+            }
+        }
+
+        private void removeFromIndexes(@Nullable CachedItem stored) {
             if (stored != null && stored.item() instanceof JobRun run) {
                 runsByTypeAndGroup.computeIfPresent(groupKey(run), (_, runs) -> {
                     runs.remove(run.id());
                     return runs.isEmpty() ? null : runs;
                 });
+                openRunsByMessage.remove(MessageKey.of(run), run);
+                unstoredRuns.remove(run.id());
             }
         }
 
@@ -324,11 +442,14 @@ final class JobStore {
         private void clearCache() {
             items.clear();
             runsByTypeAndGroup.clear();
+            openRunsByMessage.clear();
+            unstoredRuns.clear();
             epoch = 0;
             nextOffset = 0;
         }
 
         private void loadIntoCache(From from) {
+            List<JobRun> loadedRuns = new ArrayList<>();
             table.events(from).forEach(event -> {
                 Item item = KINDS.entrySet().stream()
                         .filter(kind ->
@@ -336,8 +457,12 @@ final class JobStore {
                         .findFirst()
                         .<Item>map(kind -> SnakeCaseJson.read(event.value(), kind.getKey()))
                         .orElse(null);
-                putInCache(event.key().orElse(""), new CachedItem(event.offset(), item));
+                putInCache(event.key().orElse(""), new CachedItem(event.offset(), event.streamId(), item));
+                if (item instanceof JobRun run) {
+                    loadedRuns.add(run);
+                }
             });
+            loadedRuns.forEach(run -> listener.onStored(run, () -> readResult(run.id())));
         }
     }
 }

@@ -8,6 +8,7 @@ import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.UPSERT;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -93,16 +94,31 @@ final class JobTypeCommands {
             request.caller().requireQueue(Permission.READ, JobType.queue(id));
         }
         List<JobType> all = JobTypeRegistry.all(contents);
-        if (RESERVED_NAMES.contains(id)
-                || all.stream().anyMatch(type -> type.id().equals(id))) {
+        Optional<JobType> existing =
+                all.stream().filter(type -> type.id().equals(id)).findFirst();
+        if (request.flag(UPSERT) && existing.isPresent() && existing.get().handler().equals(handler)) {
+            return redeclare(contents, existing.get(), request);
+        }
+        if (RESERVED_NAMES.contains(id) || existing.isPresent()) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the job type name '" + id + "' is taken");
         }
         if (all.size() >= TYPES_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " job types");
         }
         String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        ObjectNode json = toJson(save(contents, JobType.of(id, handler, "", secret, store.nowMillis()), request));
+        JobType type = applyRequest(JobType.of(id, handler, "", secret, store.nowMillis()), request);
+        save(contents, type);
+        ObjectNode json = toJson(type);
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
+    }
+
+    /** Applies a declaration to an existing type. An unchanged one writes nothing, and leaves the queue as it is. */
+    private ExtensionReply redeclare(JobStore.Contents contents, JobType before, ExtensionRequest request) {
+        JobType type = applyRequest(before, request);
+        if (!type.equals(before)) {
+            save(contents, type);
+        }
+        return changedReply(request, type);
     }
 
     private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
@@ -111,12 +127,18 @@ final class JobTypeCommands {
             // READ is required because the new URL receives the payloads of jobs that other users have published.
             before.requirePermission(request.caller(), Permission.READ);
         }
-        JobType type = save(contents, before, request);
+        JobType type = applyRequest(before, request);
+        save(contents, type);
+        return changedReply(request, type);
+    }
+
+    private ExtensionReply changedReply(ExtensionRequest request, JobType type) {
         return ExtensionReply.of(
+                200,
                 JobReplyFieldFilter.restrictToCaller(request, type.id(), toJson(type), FIELDS_WITHOUT_READ_PERMISSION));
     }
 
-    private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
+    private JobType applyRequest(JobType before, ExtensionRequest request) {
         boolean isWebhook = before.handler().equals(JobType.WEBHOOK);
         if (!isWebhook && (request.has(URL) || request.has(SECRET) || request.has(CONCURRENCY))) {
             throw ExtensionRequest.invalid("url, secret and concurrency are only for the handler webhook");
@@ -137,10 +159,13 @@ final class JobTypeCommands {
             var _ = WebhookSignature.key(type.secret());
             webhooks.check(URI.create(type.url()));
         }
+        return type;
+    }
+
+    private void save(JobStore.Contents contents, JobType type) {
         // Configure the queue first: when memory is full, creating the queue of a new type is refused.
         runs.createOrConfigureQueue(type);
-        contents.putDurably(type);
-        return type;
+        contents.putDurably(List.of(type));
     }
 
     private ExtensionReply list(ExtensionRequest request) {

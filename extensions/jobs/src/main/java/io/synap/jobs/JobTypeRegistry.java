@@ -26,9 +26,11 @@ final class JobTypeRegistry {
 
     /** @throws SynapException JOB_NOT_FOUND */
     static JobType find(JobStore.Contents contents, String id) {
-        return all(contents).stream()
-                .filter(type -> type.id().equals(id))
-                .findFirst()
+        return contents.find(JobType.class, id)
+                .or(() -> Stream.of(BuiltInJobType.values())
+                        .filter(type -> type.name().equals(id))
+                        .findFirst()
+                        .map(BuiltInJobType::type))
                 .orElseThrow(() -> new SynapException(
                         ErrorCode.JOB_NOT_FOUND, "the job type '" + id + "' has no handler; create the type first"));
     }

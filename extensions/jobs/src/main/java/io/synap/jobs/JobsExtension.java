@@ -8,6 +8,7 @@ import static io.synap.extension.storage.ExtensionStorageFlag.SECRET;
 
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
@@ -56,7 +57,7 @@ public final class JobsExtension implements Extension {
                 context.get(JobCounters.class),
                 context.get(HttpAndMailTransport.class),
                 context.get(CompletionNotifier.class),
-                new JobService.Dependencies(context.get(RequestRollupJob.class), logs.projects()::hardDeleteIf),
+                new JobService.Dependencies(context.get(RequestRollupJob.class), logs.projects()::hardDeleteIf, context.get(ExtensionFeatureLevel.class)),
                 handlers);
     }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.wire.Arguments;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.text.Sha256;
 import io.synap.extension.text.SnakeCaseJson;
@@ -48,16 +49,15 @@ record UnpublishedJob(JobRun run, String body, long dueMs) {
         return new UnpublishedJob(run, new String(body, UTF_8), dueMs);
     }
 
-    /** The arguments of {@code queue.publish}. */
-    ObjectNode publishArguments() {
-        ObjectNode json = SnakeCaseJson.object()
-                .put("queue", JobType.queue(run.type()))
-                .put("payload", body)
-                .put("delay_ms", Math.max(0, dueMs - run.createdMs()));
-        JobReplyFieldFilter.compact(json.putObject("headers")
-                .put(JobRun.ID, run.id())
-                .put(JobRun.CORRELATION, run.correlationId())
-                .put(JobRun.CAUSATION, run.causationId()));
-        return json;
+    /** The message for {@code queue.mpublish}. */
+    Arguments message() {
+        Arguments headers = Arguments.none().text(JobRun.ID, run.id()).text(JobRun.CORRELATION, run.correlationId());
+        if (!run.causationId().isEmpty()) {
+            headers.text(JobRun.CAUSATION, run.causationId());
+        }
+        return Arguments.none()
+                .text("payload", body)
+                .integer("delay_ms", Math.max(0, dueMs - run.createdMs()))
+                .object("headers", headers);
     }
 }

@@ -3,6 +3,7 @@ package io.synap.jobs.descriptor;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
@@ -14,8 +15,10 @@ import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.RetrySafety;
 import java.time.Duration;
 
 /** The commands and fields of job runs. Immutable. */
@@ -40,6 +43,11 @@ public final class JobRunDescriptors {
             integer("delay_ms", "The time until a worker can receive the job.").range(0, Duration.ofDays(365));
     public static final Field RECEIPT = string("receipt", "The receipt of the delivery that the worker holds.");
     public static final Field RESULT = any("result", "The result of the job.");
+    public static final Field COMPLETE =
+            flag("complete", "Also acknowledge the message and end the run. A repeat with the same receipt succeeds.");
+    public static final Field WAIT_MS = integer(
+                    "wait_ms", "How long to wait for the end of the job. It needs the permission read.")
+            .range(0, Duration.ofMinutes(1));
 
     static final FieldSchema RUN_STATE = FieldSchema.of(
             ID,
@@ -58,14 +66,15 @@ public final class JobRunDescriptors {
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
-    public static final CommandSpec RUN = ALL.write("jobs.run", "Publishes a job.")
-            .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID))
-            .returns(JOB_RUN_TYPE)
+    public static final CommandSpec RUN = ALL.write("jobs.run", "Publishes a job, and can wait for its end.")
+            .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID, WAIT_MS))
+            .returns(JOB_RUN_TYPE, optional(RESULT))
+            .with(CommandTrait.WAITS_ON_REQUEST)
             .route(CommandRoute.post("/api/v1/jobs/{type}/run").withStatus(202));
     public static final CommandSpec REPORT = ALL.write(
-                    "jobs.report", "Stores the progress or the result of a job, and renews its lease.")
+                    "jobs.report", "Stores the progress or the result of a job, and renews its lease or completes it.")
             .needs(READ)
-            .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT))
+            .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT, COMPLETE))
             .returns(RUN_STATE)
             .route(CommandRoute.post("/api/v1/jobs/{type}/progress"));
     public static final CommandSpec LIST_RUNS = ALL.read(
@@ -73,10 +82,17 @@ public final class JobRunDescriptors {
             .takes(filters(RUN_STATE.except(JobTypeDescriptors.QUEUE, MESSAGE_ID, PROGRESS, NOTE)), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(JOB_RUN_TYPE, "The runs."))
             .route(CommandRoute.get("/api/v1/jobs/runs"));
-    public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result.")
-            .takes(ID)
+    public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result, and can wait for its end.")
+            .takes(ID, optional(WAIT_MS))
             .returns(RUN_STATE, optional(RESULT))
+            .with(CommandTrait.WAITS_ON_REQUEST)
             .route(CommandRoute.get("/api/v1/jobs/runs/{id}"));
+    public static final CommandSpec CANCEL = ALL.write(
+                    "jobs.cancel", "Cancels a job that waits or runs. A job that has ended stays as it is.")
+            .takes(ID)
+            .returns(JOB_RUN_TYPE)
+            .withRetrySafety(RetrySafety.FREELY)
+            .route(CommandRoute.post("/api/v1/jobs/runs/{id}/cancel"));
 
     private JobRunDescriptors() {}
 }

@@ -37,9 +37,13 @@ public final class JobScheduleDescriptors {
     public static final Field LATE_MS_MAX = integer(
                     "late_ms_max", "A tick that is overdue by more than this counts as missed.")
             .range(1000, Duration.ofDays(1));
+    public static final Field OVERLAP =
+            string("overlap", "What a tick does while a job of the schedule is unfinished: allow or skip.");
     private static final Field NEXT_MS = integer("next_ms", "The next firing time.");
     private static final Field LAST_TICK_MS = integer("last_tick_ms", "The last tick that was published.");
-    private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last tick that was skipped.");
+    private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last missed tick that was not published.");
+    private static final Field LAST_SKIPPED_MS =
+            integer("last_skipped_ms", "The last tick that was skipped, because a job of the schedule was unfinished.");
     public static final Field FROM = field(
                     "from",
                     anyOf(INTEGER, STRING),
@@ -61,14 +65,14 @@ public final class JobScheduleDescriptors {
             LATE_MS_MAX,
             JobTypeDescriptors.PAUSED,
             JobTypeDescriptors.CREATED_MS,
-            optional(NEXT_MS, LAST_TICK_MS, LAST_MISSED_MS, JobRunDescriptors.LAST_ERROR));
+            optional(OVERLAP, NEXT_MS, LAST_TICK_MS, LAST_MISSED_MS, LAST_SKIPPED_MS, JobRunDescriptors.LAST_ERROR));
     private static final FieldSchema JOB_TICK_TYPE = type(
             "JobTick",
             JobRunDescriptors.TICK_MS,
             string("local", "The tick as text, in the schedule's time zone."),
             integer("due_ms", "The firing time plus jitter, at which the job becomes due."));
     private static final FieldSchema SCHEDULE_SETTINGS =
-            optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX);
+            optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX, OVERLAP);
     private static final FieldSchema CHANGED_SCHEDULE =
             JOB_SCHEDULE_TYPE.requiringOnly(JobRunDescriptors.ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.PAUSED);
 
@@ -81,8 +85,8 @@ public final class JobScheduleDescriptors {
                     JobTypeDescriptors.TYPE,
                     CRON,
                     SCHEDULE_SETTINGS,
-                    optional(JobTypeDescriptors.PAUSED))
-            .returns(JOB_SCHEDULE_TYPE)
+                    optional(JobTypeDescriptors.PAUSED, JobTypeDescriptors.UPSERT))
+            .returns(CHANGED_SCHEDULE)
             .route(CommandRoute.post("/api/v1/jobs/schedules").withStatus(201));
     public static final CommandSpec LIST_SCHEDULES = ALL.read("jobs.list_schedules", "Lists the schedules of jobs.")
             .takes(

@@ -38,6 +38,8 @@ public final class JobTypeDescriptors {
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
     public static final Field SECRET =
             string("secret", "Signs the webhook. It is shown only when the server generated it.");
+    public static final Field UPSERT =
+            flag("upsert", "If it exists, apply the given settings instead of failing. A pause stays as it is.");
 
     private static final FieldSchema JOB_TYPE_TYPE = type(
             "JobType",
@@ -62,8 +64,8 @@ public final class JobTypeDescriptors {
 
     public static final CommandSpec CREATE_TYPE = ALL.configure(
                     "jobs.create_type", "Creates a type of job with its queue.")
-            .takes(TYPE, HANDLER, JOB_SETTINGS)
-            .returns(JOB_TYPE_TYPE, optional(SECRET))
+            .takes(TYPE, HANDLER, JOB_SETTINGS, optional(UPSERT))
+            .returns(JOB_TYPE_TYPE.requiringOnly(TYPE, QUEUE), optional(SECRET))
             .route(CommandRoute.post("/api/v1/jobs").withStatus(201));
     public static final CommandSpec LIST = ALL.read(
                     "jobs.list", "Lists the types of jobs with the statistics of their queues.")

@@ -210,6 +210,14 @@ public interface CommandCall {
     }
 
     /**
+     * Like {@link #onCancel}, for a wait that follows a write. The action ends the wait early, and the client gets the
+     * normal response, because CANCELLED would hide the write.
+     */
+    default void onEarlyEnd(Runnable action) {
+        onDisconnect(action);
+    }
+
+    /**
      * Cancels an earlier waiting request of the same connection, which then fails with CANCELLED.
      *
      * @return false if no such request is waiting; the request then gets its normal response

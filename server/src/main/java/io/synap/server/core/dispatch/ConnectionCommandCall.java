@@ -1,6 +1,8 @@
 package io.synap.server.core.dispatch;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.RenewalChecks;
@@ -34,6 +36,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
 
     private @Nullable ConnectionSubscriptionSink subscription;
     private @Nullable Runnable disconnectAction;
+    private @Nullable Runnable earlyEndAction;
     private @Nullable String subscriptionName;
     private boolean deferred;
     private @Nullable RenewalChecks renewalChecks;
@@ -136,6 +139,19 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         onDisconnect(action);
     }
 
+    @Override
+    public final void onEarlyEnd(Runnable action) {
+        onAwaitingData();
+        earlyEndAction = action;
+        onDisconnect(action);
+    }
+
+    @Override
+    protected final boolean requestsWait() {
+        JsonNode waitMillis = payload().find(CommonCommandFields.WAIT_MS);
+        return waitMillis != null && waitMillis.asLong() > 0;
+    }
+
     /**
      * Fails the call with CANCELLED if it is waiting for data on this node. Otherwise returns false, and makes any
      * later wait time out immediately.
@@ -148,6 +164,9 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         Runnable stop = stopWait;
         if (stop == null) {
             waitedMillis = WAITED_MILLIS_MAX;
+            if (earlyEndAction != null) {
+                earlyEndAction.run();
+            }
             return false;
         }
         stopWait = null;

@@ -340,7 +340,12 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Whether the command is known to wait for messages, events or long work. */
     public final boolean mayWait() {
         CommandSpec spec = command;
-        return spec != null && spec.mayBlock();
+        return spec != null && (spec.mayBlock() || (spec.has(CommandTrait.WAITS_ON_REQUEST) && requestsWait()));
+    }
+
+    /** Whether the request is known to have a positive {@code wait_ms}. */
+    protected boolean requestsWait() {
+        return false;
     }
 
     /** Whether the command changes users, API keys or roles. */

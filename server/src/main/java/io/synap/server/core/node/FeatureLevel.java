@@ -91,6 +91,9 @@ public final class FeatureLevel {
     /** The level from which topics can be altered and deduplicate publishes, and compaction covers existing events. */
     public static final int TOPIC_CHANGES = OperationType.TOPIC_CHANGES_LEVEL;
 
+    /** The level from which a schedule can skip ticks that overlap. The jobs extension has a copy of this number. */
+    public static final int SCHEDULE_OVERLAP = 9;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
     /** The system record that stores the level. */

@@ -49,7 +49,7 @@ public final class ExtensionConfigMapper {
                 notifications(serverConfig.logs()),
                 monitor(serverConfig.monitor()),
                 replay(serverConfig.replay(), roomsBytesMax),
-                jobs(serverConfig.jobs()));
+                jobs(serverConfig.jobs(), serverConfig.limits().commandBatchMax()));
     }
 
     /**
@@ -168,8 +168,8 @@ public final class ExtensionConfigMapper {
                 roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 8));
     }
 
-    private static JobSettings jobs(JobsConfig config) {
+    private static JobSettings jobs(JobsConfig config, int commandBatchMax) {
         return new JobSettings(
-                config.webhookHosts(), config.waitingMax(), config.historyMax(), config.defaultsPaused());
+                config.webhookHosts(), config.waitingMax(), config.historyMax(), config.defaultsPaused(), commandBatchMax);
     }
 }

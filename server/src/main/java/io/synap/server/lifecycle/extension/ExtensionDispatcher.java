@@ -11,6 +11,7 @@ import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
@@ -32,7 +33,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -158,18 +158,19 @@ public final class ExtensionDispatcher {
         InputStream body = content.body().get();
         ExtensionHeapReservation heap = host.newHeapReservation();
         // Reserve heap for the body of a write. Push connections such as WebSockets are exempt, because they have flow
-        // control and run one command at a time.
+        // control.
         if (command.permission() == Permission.WRITE && !call.supportsPush()) {
             heap.admit(heapBytes(arguments)
                     + (body instanceof ByteArrayInputStream bufferedBody ? bufferedBody.available() : 0));
         }
         ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
-        // A forwarded request is revoked when the cluster member that sent it has given up on it.
-        BooleanSupplier isRevoked = call.revocationCheck();
-        CompletableFuture<T> handled =
-                runInOrder(command, call, () -> host.execute(command, request, caller.effects(), isRevoked, encode));
-        var _ = handled.whenComplete((_, _) -> heap.close());
-        call.await(handled, result -> {
+        long waitMillis = command.has(CommandTrait.WAITS_ON_REQUEST)
+                ? Math.max(0, request.json(CommonCommandFields.WAIT_MS).asLong())
+                : 0;
+        ExtensionCall<T> running = new ExtensionCall<>(
+                request, caller.effects(), heap, call.revocationCheck(), call.remainingWaitMillis(waitMillis), encode);
+        runInOrder(command, call, () -> host.execute(command, running));
+        call.await(running.result(), result -> {
             if (command.writes()) {
                 // The handler wrote through its own client. Count those writes as this call's, so that the reply meets
                 // its durability requirement.
@@ -179,6 +180,18 @@ public final class ExtensionDispatcher {
         });
         if (command.mayBlock() || command.has(RedisCommandFlag.NO_AUTH)) {
             call.onDisconnect(() -> caller.disconnected().set(true));
+        } else if (waitMillis > 0) {
+            endWaitWithClient(command, call, running::endWait);
+        }
+    }
+
+    /** Ends a wait when its client disconnects or cancels it, or renews a token, which may grant less. */
+    private static void endWaitWithClient(CommandSpec command, CommandCall call, Runnable endWait) {
+        call.onRenewal(_ -> endWait.run());
+        if (command.writes()) {
+            call.onEarlyEnd(endWait);
+        } else {
+            call.onCancel(endWait);
         }
     }
 
@@ -203,17 +216,17 @@ public final class ExtensionDispatcher {
      * Runs the commands of a WebSocket connection in order. A long-running command waits for earlier commands, but does
      * not block later commands.
      */
-    private <T> CompletableFuture<T> runInOrder(
-            CommandSpec command, CommandCall call, Supplier<CompletableFuture<T>> handler) {
+    private void runInOrder(CommandSpec command, CommandCall call, Supplier<CompletableFuture<?>> handler) {
         if (!call.supportsPush()) {
-            return handler.get();
+            var _ = handler.get();
+        } else if (command.mayBlock()) {
+            // A long-running command queues only a no-op, and starts outside the sequencer when that has run.
+            var _ = sequencer
+                    .submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
+                    .thenRun(handler::get);
+        } else {
+            var _ = sequencer.submit(call.clientId(), () -> handler.get().thenApply(_ -> true));
         }
-        // A long-running command queues only a no-op, and starts outside the sequencer when that has run.
-        return command.mayBlock()
-                ? sequencer
-                        .submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
-                        .thenCompose(_ -> handler.get())
-                : sequencer.submit(call.clientId(), handler);
     }
 
     /** Creates the caller, and checks its permission on the project if the request names one. */

@@ -59,7 +59,7 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
         release(bytes);
     }
 
-    /** Called when the handler has ended. */
+    /** Called when the handler has ended, or only waits. */
     void close() {
         release(reservedBytes);
     }

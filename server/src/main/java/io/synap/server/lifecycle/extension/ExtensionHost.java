@@ -3,9 +3,8 @@ package io.synap.server.lifecycle.extension;
 import io.synap.client.SynapClient;
 import io.synap.engine.Shard;
 import io.synap.extension.ExtensionContext;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
-import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.ExtensionStorageFlag;
@@ -35,7 +34,6 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.topology.CutoverGate;
-import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.NativeByteString;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -49,7 +47,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +67,7 @@ import org.slf4j.LoggerFactory;
  * data.
  *
  * <p>{@link ExtensionDispatcher} validates a command on the event loop and calls {@link #execute}. The handler runs in
- * {@link ExtensionThreadPools}, where it may block.
+ * {@link ExtensionThreadPools}, where it may block, unless it {@linkplain ExtensionHandler#offer answers later}.
  *
  * <p>Thread-safe. The runtime is created, started and stopped under this object's lock, which event loops must not
  * take.
@@ -311,17 +308,31 @@ public final class ExtensionHost implements AutoCloseable {
         }
     }
 
-    /** Executes a command on a thread of the pools. That thread also encodes the reply. */
-    <T> CompletableFuture<T> execute(
-            CommandSpec command,
-            ExtensionRequest request,
-            RequestEffects effects,
-            BooleanSupplier isRevoked,
-            Function<ExtensionReply, T> encode) {
-        return pools.run(
-                command,
-                request.projectOrTenantHeader(),
-                () -> encode.apply(handle(command, request, effects, isRevoked)));
+    /**
+     * Offers a request to its handler, and otherwise executes it on a thread of the pools, which also encodes the reply.
+     * Does not block or throw. The result completes when the next command of the connection may start.
+     */
+    <T> CompletableFuture<?> execute(CommandSpec command, ExtensionCall<T> call) {
+        ExtensionRuntime current = runtime;
+        try {
+            if (current != null
+                    && !closed
+                    && started == isWritable()
+                    && current.handler(command).offer(call)) {
+                return CompletableFuture.completedFuture(true);
+            }
+            return pools.run(command, call.request().projectOrTenantHeader(), () -> handle(command, call))
+                    .whenComplete((reply, failure) -> {
+                        if (failure == null) {
+                            reply.ifPresent(call::completeEncoded);
+                        } else {
+                            call.fail(failure);
+                        }
+                    });
+        } catch (RuntimeException e) {
+            call.fail(e);
+            return call.result();
+        }
     }
 
     ExtensionHeapReservation newHeapReservation() {
@@ -356,10 +367,9 @@ public final class ExtensionHost implements AutoCloseable {
                 () -> analysis().analyses().readFinalStatus(id));
     }
 
-    private ExtensionReply handle(
-            CommandSpec command, ExtensionRequest request, RequestEffects effects, BooleanSupplier isRevoked)
-            throws IOException {
-        if (request.caller().isDisconnected()) {
+    /** Returns the encoded reply; empty if the handler answers later. */
+    private <T> Optional<T> handle(CommandSpec command, ExtensionCall<T> call) throws IOException {
+        if (call.request().caller().isDisconnected()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client disconnected while the request was queued");
         }
         if (command.equals(ShareLinkDescriptors.OPEN_SHARE) && !isRuntimeCreated() && !hasExtensionData()) {
@@ -367,25 +377,25 @@ public final class ExtensionHost implements AutoCloseable {
             throw ShareLinkCommands.unknownLink();
         }
 
+        ExtensionReply reply;
         try (CutoverGate.Permit _ = node.groups().cutoverGate().enter(EXTENSION_SHARD)) {
-            // A request is revoked when the cluster member that forwarded it gives up. Starting the runtime can take
-            // seconds, so that is checked afterwards.
-            ExtensionRuntime running = getOrStartRuntime();
-            if (isRevoked.getAsBoolean()) {
-                throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has abandoned the request");
-            }
+            // Starting the runtime can take seconds, so the revocation is checked afterwards.
+            ExtensionHandler handler = getOrStartRuntime().handler(command);
+            call.ensureNotAbandoned();
 
             if (!node.engine().shard(EXTENSION_SHARD).isServed()) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
             }
+            if (handler.offer(call)) {
+                return Optional.empty();
+            }
 
             // The handler's in-process calls record their writes in the thread's effects.
-            try (var _ = effects.bindToThread()) {
-                return running.handler(command).handle(request);
+            try (var _ = call.effects().bindToThread()) {
+                reply = handler.handle(call.request());
             }
-        } catch (SynapException e) {
-            throw StorageErrorMapper.withoutRedirect(e);
         }
+        return Optional.of(call.encode(reply));
     }
 
     /**

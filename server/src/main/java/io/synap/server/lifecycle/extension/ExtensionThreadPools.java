@@ -173,20 +173,22 @@ final class ExtensionThreadPools {
         return switch (failure) {
             case SynapException truncated
             when closed && truncated.code() == ErrorCode.MALFORMED -> new SynapException(ErrorCode.SHUTTING_DOWN);
-            case SynapException error -> error;
-            case SynapClientException clientFailure -> mapClientFailure(clientFailure);
             case IOException _ when closed -> new SynapException(ErrorCode.SHUTTING_DOWN);
             case SocketTimeoutException timeout ->
                 new SynapException(ErrorCode.REQUEST_TIMEOUT, String.valueOf(timeout.getMessage()));
             case IOException readFailure ->
                 new SynapException(ErrorCode.MALFORMED, "the body cannot be read: " + readFailure.getMessage());
-            default -> failure;
+            default -> mapStorageFailure(failure);
         };
     }
 
-    private static Throwable mapClientFailure(SynapClientException clientFailure) {
-        SynapException error = StorageErrorMapper.of(clientFailure);
-        return error.code() == ErrorCode.INTERNAL ? clientFailure : error;
+    /** Converts the failure of an in-process call to the client's error. Other failures stay. */
+    static Throwable mapStorageFailure(Throwable failure) {
+        if (failure instanceof SynapClientException clientFailure) {
+            SynapException error = StorageErrorMapper.of(clientFailure);
+            return error.code() == ErrorCode.INTERNAL ? clientFailure : error;
+        }
+        return failure instanceof SynapException error ? StorageErrorMapper.withoutRedirect(error) : failure;
     }
 
     /**

@@ -113,7 +113,8 @@ record HttpMemberRouting(DataNode node) {
         }
         try {
             CommandRegistry.Entry command = commandOf(exchange, JsonObjectReader.of(exchange.json()));
-            return command != null && command.spec().mayBlock();
+            return command != null
+                    && (command.spec().mayBlock() || command.spec().has(CommandTrait.WAITS_ON_REQUEST));
         } catch (SynapException e) {
             // A malformed request does not wait. The leader reports the parse error.
             return false;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.RequestRoute;
@@ -167,6 +168,12 @@ public final class HttpServerExchange extends PendingReply {
             query = QueryString.parse(request.query());
         }
         return query;
+    }
+
+    /** A wait in the body is not seen here, because a member forwards the body unread. */
+    @Override
+    protected boolean requestsWait() {
+        return query().has(CommonCommandFields.WAIT_MS.name());
     }
 
     /** The value of a header. The values of a repeated header are joined by commas. */

@@ -87,7 +87,7 @@ final class ForwardedRequest {
         CommandSpec command = call.command();
         return command == null
                 || ((command.mayWrite() || command.permission() != Permission.READ)
-                        && !command.mayBlock()
+                        && !call.mayWait()
                         && call.subscriptionName() == null);
     }
 
@@ -106,7 +106,9 @@ final class ForwardedRequest {
      */
     boolean mustPrecede(CommandSpec read) {
         CommandSpec command = call.command();
-        return command == null || !command.mayBlock() || (command.writes() && command.domain() == read.domain());
+        return command == null
+                || !call.mayWait()
+                || (command.mayBlock() && command.writes() && command.domain() == read.domain());
     }
 
     /** Detaches the request from its link, so that it is sent again after a delay. */

@@ -106,6 +106,40 @@ class SchedulesTest {
     }
 
     @Test
+    void scheduleThatSkipsOverlapsPublishesNothingWhileItsJobIsUnfinished() {
+        create("'cron':'* * * * * *','overlap':'skip'");
+        pass(Duration.ofSeconds(2));
+        assertThat(jobs.ids()).isEqualTo(ticks(2));
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.ids()).isEqualTo(ticks(2));
+        assertThat(jobs.get(schedule).path("last_skipped_ms").asLong()).isEqualTo(CLOCK.millis());
+        assertThat(jobs.get(schedule).path("overlap").asText()).isEqualTo("skip");
+
+        service().stop();
+        jobs.queues.ack(jobs.receive());
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.ids()).isEqualTo(ticks(4));
+    }
+
+    @Test
+    void repeatedDeclarationKeepsTheTicksAndThePause() {
+        String declaration = "'cron':'* * * * * *','upsert':true,'paused':false";
+        create(declaration);
+        pass(Duration.ofSeconds(1));
+        service().stop();
+        CLOCK.advance(Duration.ofSeconds(2));
+        create(declaration);
+        pass(Duration.ZERO);
+        assertThat(jobs.ids()).isEqualTo(ticks(1, 2, 3));
+
+        jobs.post(schedule + "/pause", "").ok();
+        create(declaration + ",'payload':7");
+        assertThat(jobs.get(schedule).toString()).contains("\"paused\":true", "\"payload\":7", "allow");
+        String otherType = "{'id':'" + jobs.type + "','type':'HEALTH_CHECK'," + declaration + "}";
+        assertThat(jobs.post("/schedules", otherType).code()).isEqualTo("SCHEDULE_EXISTS");
+    }
+
+    @Test
     void settingTheClockBackOrPausingAScheduleCausesNoDuplicateOrCatchUpRuns() {
         create("'cron':'* * * * * *'");
         pass(Duration.ofSeconds(2));
@@ -151,7 +185,7 @@ class SchedulesTest {
                 new JobCounters(),
                 NOWHERE,
                 (_, _, _, _, _) -> {},
-                new JobService.Dependencies(Map::of, (_, _) -> false),
+                new JobService.Dependencies(Map::of, (_, _) -> false, _ -> {}),
                 (_, _) -> {});
         deposed.start();
         try {

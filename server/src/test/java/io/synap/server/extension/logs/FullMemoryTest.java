@@ -11,6 +11,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
+import io.synap.server.extension.jobs.JobQueueFixture;
 import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import io.synap.server.testkit.MockHttpServer;
 import java.io.IOException;
@@ -47,6 +48,26 @@ class FullMemoryTest {
                     () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
             JsonNode run = server.get("/api/v1/jobs/runs/" + id).ok();
             assertThat(run.path("attempts").asInt()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void jobsAreCompletedAndCancelledAtMaxmemory() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=17mb")) {
+            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
+            String done = jobs.run("{}");
+            String unwanted = jobs.run("{}");
+            String receipt = jobs.receive().receipt();
+            fill(server);
+            setMemoryMax(server, "16mb");
+
+            assertThat(jobs.post("/" + jobs.type + "/run", "{}").code()).isEqualTo("OUT_OF_MEMORY");
+            jobs.post("/" + jobs.type + "/progress", "{'receipt':'" + receipt + "','complete':true,'result':7}")
+                    .ok();
+            jobs.post("/runs/" + unwanted + "/cancel", "").ok();
+
+            assertThat(server.get("/api/v1/jobs/runs/" + done).text()).contains("completed", "\"result\":7");
+            assertThat(jobs.queues.length(jobs.name)).isZero();
         }
     }
 

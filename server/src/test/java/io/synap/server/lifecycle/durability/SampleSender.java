@@ -59,6 +59,8 @@ final class SampleSender {
         logs.ingest {'project':'till','lines':['paid']}
         jobs.create_type {'type':'mail','handler':'worker'}
         jobs.run {'type':'mail','payload':{'to':'ada'}}
+        jobs.run {'type':'mail','key':'unwanted'}
+        jobs.cancel {'id':'mail:unwanted'}
         jobs.create_schedule {'id':'digest','type':'mail','cron':'@yearly'}
         jobs.run_schedule {'id':'digest'}
         """;

@@ -135,6 +135,7 @@ public final class LogCommandSamples {
         jobs.run {'type':'$P-mail','key':'k','payload':{'to':'ada'},'correlation_id':'$P'}
         jobs.list_runs {'type':'$P-mail'}
         jobs.get_run {'id':'$P-mail:k'}
+        jobs.cancel {'id':'$P-mail:k'}
         jobs.create_schedule {'id':'$P','type':'$P-mail','cron':'@yearly'}
         jobs.update_schedule {'id':'$P','jitter_ms':1000}
         jobs.get_schedule {'id':'$P'}

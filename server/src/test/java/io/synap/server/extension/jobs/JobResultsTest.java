@@ -1,0 +1,402 @@
+package io.synap.server.extension.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.queue.Delivery;
+import io.synap.client.queue.Nack;
+import io.synap.client.queue.QueueSettings;
+import io.synap.client.queue.ReceiveOptions;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.jobs.JobService;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.MockHttpServer;
+import io.synap.server.testkit.TestHttpClient;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how jobs are declared, started together, completed, awaited and cancelled. */
+class JobResultsTest {
+    private static final int HISTORY_MAX = 5;
+    private static final HoldingClock CLOCK = new HoldingClock();
+    private static final TestHttpClient HTTP = new TestHttpClient();
+    private static final LogServerFixture SERVER = LogServerFixture.start(
+            CLOCK.withZone(ZoneOffset.UTC),
+            "jobs.webhook_hosts=[127.0.0.1]",
+            "jobs.history_max=" + HISTORY_MAX);
+
+    private final JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'worker','timeout_ms':600000");
+    private final JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null);
+    private final Map<String, JsonNode> replies = new HashMap<>();
+
+    /** Can stop the group commit where it reads the time for a job, so that further requests form one batch. */
+    private static final class HoldingClock implements InstantSource {
+        volatile CompletableFuture<Boolean> release = CompletableFuture.completedFuture(true);
+        volatile boolean isHolding;
+
+        @Override
+        public Instant instant() {
+            if (!release.isDone() && Thread.currentThread().getName().equals("synap-jobs-commit") && isReadByJobs()) {
+                isHolding = true;
+                var _ = release.join();
+                isHolding = false;
+            }
+            return Instant.now();
+        }
+
+        private static boolean isReadByJobs() {
+            return StackWalker.getInstance()
+                    .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(LogProjectStore.class.getName())));
+        }
+    }
+
+    @AfterEach
+    void disconnect() {
+        CLOCK.release.complete(true);
+        socket.close();
+    }
+
+    @AfterAll
+    static void stop() {
+        HTTP.close();
+        SERVER.close();
+    }
+
+    private static JobService service() {
+        return SERVER.extensions().getOrStartRuntime().get(JobService.class);
+    }
+
+    private void send(String id, String command, String fields) {
+        socket.sendMessage("{'request_id':'" + id + "','command':'" + command + "','payload':{" + fields + "}}");
+    }
+
+    private void start(String key, String fields) {
+        send(key, "jobs.run", "'type':'" + jobs.type + "','key':'" + key + "'" + fields);
+    }
+
+    private void complete(String id, String receipt, Object result) {
+        send(id, "jobs.report", "'type':'" + jobs.type + "','receipt':'" + receipt + "','complete':true,'result':" + result);
+    }
+
+    private void beginWait(String id, String run) throws InterruptedException {
+        send(id, "jobs.get_run", "'id':'" + run + "','wait_ms':60000");
+        // This command waits for the earlier ones, but not for their jobs.
+        send("after", "jobs.get_type", "'type':'" + jobs.type + "'");
+        var _ = reply("after");
+    }
+
+    private JsonNode reply(String id) throws InterruptedException {
+        while (!replies.containsKey(id)) {
+            JsonNode next = socket.next();
+            replies.put(next.path("request_id").asText(), next);
+        }
+        return Objects.requireNonNull(replies.remove(id));
+    }
+
+    private String status(String id) throws InterruptedException {
+        JsonNode reply = reply(id);
+        return reply.at("/payload/status").asText(reply.toString());
+    }
+
+    /** Executes the requests as one batch, which follows a batch with a job of another type. */
+    private void inOneBatch(Runnable requests) throws InterruptedException {
+        JobQueueFixture other = new JobQueueFixture(SERVER, "'handler':'worker'");
+        CLOCK.release = new CompletableFuture<>();
+        send("holder", "jobs.run", "'type':'" + other.type + "'");
+        Eventually.until(() -> CLOCK.isHolding);
+        requests.run();
+        send("queued", "kv.get", "'key':'absent'");
+        var _ = reply("queued");
+        CLOCK.release.complete(true);
+    }
+
+    private static long loggedOperations() {
+        return SERVER.node().engine().shard(ExtensionHost.EXTENSION_SHARD).sequence();
+    }
+
+    private List<Delivery<String>> receive(int count) {
+        List<Delivery<String>> deliveries = new ArrayList<>();
+        Eventually.until(() -> {
+            deliveries.addAll(jobs.queues.receive(jobs.name, ReceiveOptions.none().max(count - deliveries.size())));
+            return deliveries.size() == count;
+        });
+        return deliveries;
+    }
+
+    @Test
+    void completionAnswersTheWaiterAndCanBeRepeated() throws InterruptedException {
+        start("k", ",'wait_ms':60000");
+        jobs.queues.nack(jobs.receive(), Nack.now());
+        String receipt = jobs.receive().receipt();
+
+        complete("done", receipt, "{'sent':true}");
+
+        assertThat(reply("k").toString()).contains("completed", "\"attempts\":2", "\"result\":{\"sent\":true}");
+        assertThat(status("done")).isEqualTo("completed");
+        assertThat(jobs.queues.length(jobs.name)).isZero();
+        complete("again", receipt, "'ignored'");
+        assertThat(status("again")).isEqualTo("completed");
+        complete("earlier", "1-1", 0);
+        assertThat(status("earlier")).contains("MESSAGE_NOT_FOUND");
+        start("k", ",'wait_ms':60000");
+        assertThat(reply("k").toString()).contains("\"result\":{\"sent\":true}");
+    }
+
+    @Test
+    void startsThatArriveTogetherShareTheirWrites() throws InterruptedException {
+        service().stop();
+        try {
+            long before = loggedOperations();
+            inOneBatch(() -> IntStream.range(0, 50).forEach(i -> start("k" + i, "")));
+            for (int i = 0; i < 50; i++) {
+                assertThat(reply("k" + i).at("/payload/message_id").asInt()).isEqualTo(i + 1);
+            }
+            assertThat(loggedOperations() - before).isLessThan(10);
+        } finally {
+            service().start();
+        }
+    }
+
+    @Test
+    void badStartsFailAloneAndARepeatedKeyStartsOneJob() throws InterruptedException {
+        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(50_000));
+        inOneBatch(() -> {
+            start("first", "");
+            start("invalid", ",'delay_ms':-1");
+            start("large", ",'payload':'" + "x".repeat(100_000) + "'");
+            start("second", "");
+            send("repeat", "jobs.run", "'type':'" + jobs.type + "','key':'first'");
+            send("read", "jobs.get_run", "'id':'" + jobs.type + ":second'");
+        });
+
+        assertThat(status("invalid")).contains("INVALID_ARGUMENT");
+        assertThat(status("large")).contains("the queue has refused");
+        for (String id : List.of("first", "second", "repeat", "read")) {
+            assertThat(status(id)).as(id).isEqualTo("waiting");
+        }
+        assertThat(jobs.ids()).containsExactly(jobs.type + ":first", jobs.type + ":second");
+        assertThat(SERVER.get("/api/v1/jobs/runs/" + jobs.type + ":large").status()).isEqualTo(404);
+    }
+
+    @Test
+    void batchStopsAtTheCapacityOfTheQueue() throws InterruptedException {
+        jobs.queues.create(jobs.name, QueueSettings.none().maxDepth(2));
+        inOneBatch(() -> List.of("a", "b", "c").forEach(key -> start(key, "")));
+
+        assertThat(List.of(status("a"), status("b"))).containsOnly("waiting");
+        assertThat(status("c")).contains("QUEUE_FULL");
+    }
+
+    @Test
+    void waitersGetResultsThatTheHistoryDropsAndAStaleReceiptFailsAlone() throws InterruptedException {
+        int count = 4 * HISTORY_MAX;
+        IntStream.rangeClosed(0, count).forEach(i -> start("k" + i, ",'wait_ms':60000"));
+        List<Delivery<String>> deliveries = receive(count + 1);
+        jobs.queues.nack(deliveries.getFirst(), Nack.now());
+        String current = jobs.receive().receipt();
+
+        inOneBatch(() -> IntStream.rangeClosed(0, count).forEach(i -> complete("c" + i, deliveries.get(i).receipt(), i)));
+
+        assertThat(status("c0")).contains("LEASE_LOST");
+        for (int i = 1; i <= count; i++) {
+            assertThat(reply("k" + i).at("/payload/result").asInt()).isEqualTo(i);
+        }
+        assertThat(jobs.get("/runs/" + jobs.type + ":k0").has("result")).isFalse();
+        complete("c0", current, 77);
+        assertThat(reply("k0").at("/payload/result").asInt()).isEqualTo(77);
+        assertThat(jobs.get("/runs?type=" + jobs.type).path("data")).hasSize(HISTORY_MAX);
+        assertThat(SERVER.client().rooms().blocking().read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000)).events())
+                .filteredOn(event -> event.key().orElseThrow().contains(jobs.type + ":k"))
+                .hasSize(2 * HISTORY_MAX);
+    }
+
+    @Test
+    void messageThatWasPublishedDirectlyCanBeCompleted() throws InterruptedException {
+        service().stop();
+        try {
+            jobs.queues.publish(jobs.name, "plain");
+            complete("done", jobs.receive().receipt(), 7);
+            assertThat(status("done")).isEqualTo("completed");
+        } finally {
+            service().start();
+        }
+        assertThat(jobs.get("/runs/" + jobs.type + ":message:1").path("result").asInt()).isEqualTo(7);
+        assertThat(jobs.queues.length(jobs.name)).isZero();
+    }
+
+    @Test
+    void jobsOfWorkersThatUseOnlyQueueCommandsCanBeAwaited() throws InterruptedException {
+        start("acked", ",'wait_ms':60000");
+        start("rejected", ",'wait_ms':60000");
+        Delivery<String> first = jobs.receive();
+        jobs.post("/" + jobs.type + "/progress", "{'receipt':'" + first.receipt() + "','result':7}").ok();
+        jobs.queues.ack(first);
+        jobs.queues.reject(jobs.receive(), "no such user");
+
+        assertThat(reply("acked").toString()).contains("completed", "\"result\":7");
+        assertThat(reply("rejected").toString()).contains("dead", "no such user");
+    }
+
+    @Test
+    void acknowledgedJobsOfALongQueueAreCompletedAndARemovedOneIsCancelled() throws InterruptedException {
+        int count = 600;
+        IntStream.range(0, count).forEach(i -> start("k" + i, ""));
+        var _ = reply("k" + (count - 1));
+        for (int i = 0; i < 10; i++) {
+            beginWait("w", jobs.type + ":k" + i);
+            jobs.queues.ack(jobs.receive());
+            assertThat(status("w")).isEqualTo("completed");
+        }
+        beginWait("w", jobs.type + ":k" + (count - 1));
+        removeMessage(count);
+        assertThat(status("w")).isEqualTo("cancelled");
+        SERVER.delete("/api/v1/jobs/" + jobs.type).ok();
+    }
+
+    @Test
+    void completedAndCancelledJobsDoNotConfuseTheInferenceForOthers() throws InterruptedException {
+        List<String> ids = IntStream.range(0, 4).mapToObj(_ -> jobs.run("{}")).toList();
+        service().stop();
+        try {
+            complete("done", jobs.receive().receipt(), 1);
+            assertThat(status("done")).isEqualTo("completed");
+            removeMessage(2);
+        } finally {
+            service().start();
+        }
+        beginWait("removed", ids.get(1));
+        assertThat(status("removed")).isEqualTo("cancelled");
+
+        service().stop();
+        try {
+            jobs.post("/runs/" + ids.get(2) + "/cancel", "").ok();
+            jobs.queues.ack(jobs.receive());
+        } finally {
+            service().start();
+        }
+        beginWait("acked", ids.get(3));
+        assertThat(status("acked")).isEqualTo("completed");
+    }
+
+    private void removeMessage(long id) throws InterruptedException {
+        send("remove", "queue.remove", "'queue':'" + jobs.name + "','message_id':'" + id + "'");
+        assertThat(reply("remove").path("success").asBoolean()).isTrue();
+    }
+
+    @Test
+    void cancelEndsARunningJobButNotOneThatWasJustAcknowledged() throws InterruptedException {
+        String running = jobs.run("{}");
+        String receipt = jobs.receive().receipt();
+        beginWait("wait", running);
+
+        assertThat(jobs.post("/runs/" + running + "/cancel", "").text()).contains("cancelled", "\"attempts\":1");
+        assertThat(status("wait")).isEqualTo("cancelled");
+        complete("late", receipt, 1);
+        assertThat(status("late")).contains("MESSAGE_NOT_FOUND");
+
+        service().stop();
+        try {
+            String acked = jobs.run("{}");
+            jobs.queues.ack(jobs.receive());
+            assertThat(jobs.post("/runs/" + acked + "/cancel", "").text()).contains("completed");
+        } finally {
+            service().start();
+        }
+    }
+
+    @Test
+    void cancelOfAWebhookJobFreesItsSlot() throws InterruptedException {
+        CompletableFuture<Boolean> called = new CompletableFuture<>();
+        try (MockHttpServer receiver = new MockHttpServer(exchange -> {
+            if (MockHttpServer.readBody(exchange).contains("hang")) {
+                called.complete(true);
+            } else {
+                MockHttpServer.respond(exchange, 204, "");
+            }
+        })) {
+            JobQueueFixture hooks =
+                    new JobQueueFixture(SERVER, "'handler':'webhook','timeout_ms':600000,'url':'" + receiver.url() + "'");
+            String hanging = hooks.run("{'payload':'hang'}");
+            Eventually.until(called::isDone);
+            beginWait("next", hooks.run("{}"));
+
+            hooks.post("/runs/" + hanging + "/cancel", "").ok();
+
+            assertThat(reply("next").toString()).contains("completed", "\"status\":204");
+            assertThat(hooks.get("/runs/" + hanging).path("status").asText()).isEqualTo("cancelled");
+        }
+    }
+
+    @Test
+    void waitEndsAtItsTimeoutAtACancelAndWithTheLeadershipOrTheType() throws InterruptedException {
+        start("k", ",'wait_ms':1");
+        assertThat(status("k")).isEqualTo("waiting");
+        String id = jobs.type + ":k";
+        assertThat(SERVER.get("/api/v1/jobs/runs/" + id + "?wait_ms=1").text()).contains("waiting");
+        assertThat(SERVER.get("/api/v1/jobs/runs/" + id + "?wait_ms=60001").code()).isEqualTo("INVALID_ARGUMENT");
+
+        beginWait("read", id);
+        start("write", ",'wait_ms':60000");
+        send("c1", "connection.cancel", "'request_id':'read'");
+        send("c2", "connection.cancel", "'request_id':'write'");
+        assertThat(status("read")).contains("CANCELLED");
+        assertThat(status("write")).isEqualTo("waiting");
+
+        beginWait("deposed", id);
+        service().stop();
+        service().start();
+        assertThat(status("deposed")).isEqualTo("waiting");
+
+        beginWait("deleted", id);
+        SERVER.delete("/api/v1/jobs/" + jobs.type).ok();
+        assertThat(status("deleted")).isEqualTo("cancelled");
+    }
+
+    @Test
+    void connectionWithAThousandWaitsExecutesFurtherCommands() throws InterruptedException {
+        String id = jobs.run("{}");
+        IntStream.range(0, 1000).forEach(i -> send("w" + i, "jobs.get_run", "'id':'" + id + "','wait_ms':60000"));
+        send("cancel", "jobs.cancel", "'id':'" + id + "'");
+        for (int i = 0; i < 1000; i++) {
+            assertThat(status("w" + i)).isEqualTo("cancelled");
+        }
+    }
+
+    @Test
+    void repeatedDeclarationOfATypeKeepsItsSecretAndItsPause() {
+        JobQueueFixture hooks = new JobQueueFixture(SERVER, "'handler':'webhook','upsert':true,'url':'http://127.0.0.1:1/'");
+        String declaration = "{'type':'" + hooks.type + "','handler':'webhook','upsert':true,'url':'http://127.0.0.1:1/'";
+        hooks.queues.pause(hooks.name);
+        long revision = storedType(hooks).offset();
+
+        assertThat(hooks.post("", declaration + "}").toString()).startsWith("200").doesNotContain("whsec_");
+        assertThat(storedType(hooks).offset()).isEqualTo(revision);
+        assertThat(hooks.post("", declaration + ",'attempts_max':9}").text()).contains("\"attempts_max\":9", "\"paused\":true");
+        assertThat(storedType(hooks).value()).contains(hooks.created.path("secret").asText());
+        assertThat(hooks.post("", "{'type':'" + hooks.type + "','handler':'worker','upsert':true}").code()).isEqualTo("ID_TAKEN");
+    }
+
+    private static RoomEvent<String> storedType(JobQueueFixture type) {
+        return SERVER.client().rooms().blocking().read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000)).events().stream()
+                .filter(event -> event.key().orElseThrow().equals("type/" + type.type))
+                .findFirst()
+                .orElseThrow();
+    }
+}
