@@ -59,10 +59,14 @@ class Deployment:
 
 
 @asynccontextmanager
-async def deploy(topology: str, folder: Path, for_failover: bool, hook_url: str = "") -> AsyncIterator[Deployment]:
+async def deploy(
+    topology: str, folder: Path, for_failover: bool, hook_url: str = "", with_jobs: bool = False
+) -> AsyncIterator[Deployment]:
     """Starts the servers, and waits until they take writes. A failover needs three members in any topology."""
     folder.mkdir()
     settings = ["server.event_loops=4"] if topology == "event-loops" else []
+    if for_failover and not with_jobs:
+        settings.append("logs.enabled=false")
     if hook_url:
         settings += _accounts_and_hook(folder, hook_url)
     with ExitStack() as running:
