@@ -1,6 +1,6 @@
 import { IDEMPOTENT, NUMBERED, READS } from './commands.js';
 import { type CommandOptions, type Envelope, envelopeOf, withWait } from './envelope.js';
-import { SynapError, closedError, messageOf, report, unanswered } from './errors.js';
+import { SynapError, closedError, messageOf, notify, report, unanswered } from './errors.js';
 import { randomId } from './json.js';
 import { type Answer, type Cancel, type Channel, type LinkUser, errorOf, warnOfIgnored } from './link.js';
 import { backoff, onAbort, timeoutOf, waitOf } from './options.js';
@@ -38,6 +38,7 @@ interface Call extends Envelope {
   ending?: Failure;
   timer?: ReturnType<typeof setTimeout>;
   cancel?: Cancel;
+  onIgnored: CommandOptions['onIgnored'];
   finish(error: SynapError | undefined, result?: unknown): void;
 }
 
@@ -176,6 +177,7 @@ export class Calls implements LinkUser {
         attempts: 0,
         sent: false,
         doubt: false,
+        onIgnored: options.onIgnored,
         finish: (error, result) => {
           clearTimeout(call.timer);
           unwatch();
@@ -273,7 +275,8 @@ export class Calls implements LinkUser {
   #answered(call: Call, answer: Answer): void {
     if (answer.success) {
       this.#refusals = 0;
-      warnOfIgnored(call.command, answer);
+      if (!call.onIgnored) warnOfIgnored(call.command, answer);
+      else if (answer.ignored?.length) notify(call.onIgnored, answer.ignored);
       return call.finish(undefined, answer.payload);
     }
     const error = errorOf(answer);
@@ -368,8 +371,12 @@ function attemptFields({ sequence, retryId, attempts }: Call): string {
   return request ? `${request},"attempt":${attempts}` : '';
 }
 
-/** Whether a repeat must not follow later writes. A group membership that is renewed too late expires again. */
+/**
+ * Whether a repeat must not follow later writes. A group membership that is renewed too late expires again, and no
+ * report follows the one that completes a job.
+ */
 function isOrdered(call: Call): boolean {
+  if (call.command === 'jobs.report') return !(call.args as Fields).complete;
   return !READS.test(call.command) && !/^group\.(heartbeat|join)$/.test(call.command);
 }
 

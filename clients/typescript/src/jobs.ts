@@ -1,11 +1,15 @@
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
 import { type Fields, camel, pages, snake } from './fields.js';
-import { type Delivery, QueueWorker, type QueueWorkerOptions } from './queue-worker.js';
+import { JobWaits, type WaitCallOptions } from './job-waits.js';
+import { JobWorker, type JobWorkerOptions, directRunId } from './job-worker.js';
+import { randomId } from './json.js';
+import type { Delivery } from './queue-worker.js';
+import type { DeliveryLimits } from './queues.js';
 import { embedded } from './values.js';
 import { PermanentFailure, type WorkHandler, type Worker } from './worker.js';
 
-export interface JobTypeSettings {
+export interface JobTypeSettings extends DeliveryLimits {
   description?: string;
   /** Failed attempts until a job is a dead letter. */
   attemptsMax?: number;
@@ -27,6 +31,7 @@ export interface JobType extends JobTypeSettings {
   running: number;
   completed: number;
   deadLetters: number;
+  workersConnected: number;
 }
 
 export interface JobOrigin {
@@ -40,6 +45,11 @@ export interface RunOptions extends JobOrigin {
   delayMs?: number;
 }
 
+export interface RunAndWaitOptions extends RunOptions {
+  /** How long to wait for the end of the job, including its start. Default: 60,000. */
+  timeoutMs?: number;
+}
+
 export type JobStatus = 'waiting' | 'running' | 'failed' | 'completed' | 'dead' | 'cancelled' | 'unknown';
 
 export interface JobReport<R = unknown> {
@@ -49,7 +59,7 @@ export interface JobReport<R = unknown> {
   result?: R;
 }
 
-/** A job in the history. Only `getRun` returns its result. */
+/** A job in the history. Only `getRun`, `waitFor` and `runAndWait` return its result. */
 export interface JobRun<R = unknown> extends JobOrigin, JobReport<R> {
   id: string;
   type: string;
@@ -77,6 +87,8 @@ export interface Job<T = unknown> extends JobOrigin {
   attempt: number;
   /** Stores the progress or the result in the history. */
   report(report: JobReport, call?: CommandOptions): Promise<void>;
+  /** When the handler returns, the job waits for the delay and runs again. This uses no attempt. */
+  postpone(delayMs: number): Promise<void>;
 }
 
 export interface ScheduleSettings {
@@ -87,6 +99,8 @@ export interface ScheduleSettings {
   missed?: 'skip' | 'one' | 'all';
   missedMax?: number;
   lateMsMax?: number;
+  /** `skip`: a tick starts no job while the previous one is unfinished. Default: `allow`. */
+  overlap?: 'allow' | 'skip';
   paused?: boolean;
 }
 
@@ -96,6 +110,8 @@ export interface Schedule extends Required<ScheduleSettings> {
   nextMs?: number;
   lastTickMs?: number;
   lastMissedMs?: number;
+  /** The last tick that `overlap` has skipped. */
+  lastSkippedMs?: number;
   lastError?: string;
 }
 
@@ -113,14 +129,21 @@ export type JobFilter = Record<string, string | number | boolean | undefined>;
 /** Background jobs: queues with a history, progress reports and cron schedules. */
 export class Jobs {
   readonly #synap: SynapCore;
+  readonly #waits: JobWaits;
 
   constructor(synap: SynapCore) {
     this.#synap = synap;
+    this.#waits = new JobWaits(synap);
   }
 
   /** The handler is `webhook` if there is a `url`, and else `worker`. */
   createType(type: string, settings: JobTypeSettings = {}, call?: CommandOptions): Promise<JobType> {
-    return this.#ask('create_type', { handler: settings.url ? 'webhook' : 'worker', ...settings, type }, call);
+    return this.#ask('create_type', { handler: handlerOf(settings), ...settings, type }, call);
+  }
+
+  /** Creates the type, or applies the given settings to it. A program can call it at each start. */
+  declareType(type: string, settings: JobTypeSettings = {}, call?: CommandOptions): Promise<JobType> {
+    return this.#ask('create_type', { handler: handlerOf(settings), ...settings, type, upsert: true }, call);
   }
 
   getType(type: string, call?: CommandOptions): Promise<JobType> {
@@ -145,6 +168,30 @@ export class Jobs {
     return this.#ask('run', { ...options, type, payload }, call);
   }
 
+  /** Publishes a job, and waits for it as `waitFor` does. After a lost connection, it repeats the start with its key. */
+  async runAndWait<R = unknown>(
+    type: string,
+    payload?: unknown,
+    { timeoutMs = 60_000, key = randomId(), ...options }: RunAndWaitOptions = {},
+    call?: WaitCallOptions,
+  ): Promise<JobRun<R>> {
+    const start = { ...snake(options), type, key, payload: embedded(payload, this.#synap) };
+    return this.#waits.completion(`${type}:${key}`, timeoutMs, call, start);
+  }
+
+  /**
+   * Returns the run with its result when the job has completed, also after a reconnect or a failover. Throws
+   * `JobFailedError` if it ends in another way, and `JobTimeoutError` when the time is over.
+   */
+  waitFor<R = unknown>(id: string, timeoutMs = 60_000, call?: WaitCallOptions): Promise<JobRun<R>> {
+    return this.#waits.completion(id, timeoutMs, call);
+  }
+
+  /** Ends a job that waits or runs, and aborts the signal of its handler. A run that has ended is returned as it is. */
+  cancel(id: string, call?: CommandOptions): Promise<JobRun> {
+    return this.#ask('cancel', { id }, call);
+  }
+
   getRun<R = unknown>(id: string, call?: CommandOptions): Promise<JobRun<R>> {
     return this.#ask('get_run', { id }, call);
   }
@@ -155,9 +202,9 @@ export class Jobs {
   }
 
   /** Calls the handler for each job of the type, with the rules of a queue's worker. */
-  worker<T = unknown>(type: string, handler: WorkHandler<Job<T>>, options: QueueWorkerOptions = {}): Worker {
+  worker<T = unknown>(type: string, handler: WorkHandler<Job<T>>, options: JobWorkerOptions = {}): Worker {
     const onDelivery: WorkHandler<Delivery> = (delivery, signal) => handler(this.#jobOf(type, delivery), signal);
-    return new QueueWorker(this.#synap, `{logs}:jobs:${type}`, onDelivery, options).start();
+    return new JobWorker(this.#synap, this.#waits, type, onDelivery, options).start();
   }
 
   createSchedule(
@@ -168,6 +215,17 @@ export class Jobs {
     call?: CommandOptions,
   ): Promise<Schedule> {
     return this.#ask('create_schedule', { ...settings, id, type, cron }, call);
+  }
+
+  /** Creates the schedule, or applies the given settings to it. If they are unchanged, no tick is lost or repeated. */
+  declareSchedule(
+    id: string,
+    type: string,
+    cron: string,
+    settings: Omit<ScheduleSettings, 'cron'> = {},
+    call?: CommandOptions,
+  ): Promise<Schedule> {
+    return this.#ask('create_schedule', { ...settings, id, type, cron, upsert: true }, call);
   }
 
   getSchedule(id: string, call?: CommandOptions): Promise<Schedule> {
@@ -215,9 +273,10 @@ export class Jobs {
     const report: Job['report'] = async (fields, call) => {
       await this.#ask('report', { ...fields, type, receipt: delivery.receipt }, call);
     };
+    const postpone: Job['postpone'] = (delayMs) => delivery.postpone(delayMs);
     // A message that was published directly to the queue can lack these fields.
-    const defaults = { id: `${type}:message:${delivery.id}`, created_ms: delivery.publishedMs };
-    return camel({ ...defaults, ...message, type, attempt: delivery.deliveryCount, report });
+    const defaults = { id: directRunId(type, delivery), created_ms: delivery.publishedMs };
+    return camel({ ...defaults, ...message, type, attempt: delivery.deliveryCount, report, postpone });
   }
 
   async #ask<T>(verb: string, args: object, call?: CommandOptions): Promise<T> {
@@ -229,4 +288,8 @@ export class Jobs {
   async *#list<T>(verb: string, filter: JobFilter, call?: CommandOptions): AsyncGenerator<T> {
     for await (const fields of pages(this.#synap, `jobs.${verb}`, snake(filter), call)) yield camel(fields);
   }
+}
+
+function handlerOf({ url }: JobTypeSettings): JobType['handler'] {
+  return url ? 'webhook' : 'worker';
 }

@@ -1,7 +1,15 @@
 import type { SynapCore } from './client.js';
 import { SynapError, handlerFailed, invalid, messageOf, positive } from './errors.js';
 import { randomId } from './json.js';
-import { PermanentFailure, type WorkHandler, WorkerLoop, type WorkerOptions, runHandler, within } from './worker.js';
+import {
+  PermanentFailure,
+  Postpone,
+  type WorkHandler,
+  WorkerLoop,
+  type WorkerOptions,
+  runHandler,
+  within,
+} from './worker.js';
 
 export interface LeaseOptions extends WorkerOptions {
   /** Handlers that run at the same time, up to 1,000. Default: 1. */
@@ -20,14 +28,29 @@ interface Leased {
   deliveryCount: number;
 }
 
-interface Job<D> {
+/** A message that a worker holds, before or in its handler. */
+export interface Held<D> {
   /** The server can deliver a message again while the worker still has it. */
   latest: D;
   /** The receipt whose lease is not extended any more. */
   expired?: string;
+  /** When it has arrived, by `performance.now()`. */
+  since: number;
   controller: AbortController;
-  started?: boolean;
+  /** Aborts when the worker no longer holds the message. */
+  watch?: AbortController;
+  /** The delivery with which its handler has started. */
+  handled?: D;
+  /** The delay with which the handler has called `postpone`. */
+  postponeMs?: number;
   settling?: boolean;
+}
+
+/** The command that ends a delivery, and its arguments. */
+export type Settlement = [verb: 'ack' | 'nack' | 'reject', args?: Record<string, unknown>];
+
+export function postponement(delayMs: number): Settlement {
+  return ['nack', { release: true, delay_ms: delayMs || undefined }];
 }
 
 /** The server accepts 1,000 receipts in a command. */
@@ -44,15 +67,18 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
   protected readonly concurrency: number;
   /** The arguments for receiving. */
   protected readonly terms: { consumer: string; lease_ms: number };
+  /** By message id, in the order of arrival. */
+  protected readonly held = new Map<string, Held<D>>();
   readonly #family: 'queue' | 'stream';
   readonly #place: object;
   readonly #handler: WorkHandler<D>;
   readonly #leaseMaxMs: number;
-  readonly #jobs = new Map<string, Job<D>>();
   readonly #running = new Set<Promise<void>>();
   /** The identities of messages whose handler has succeeded and whose acknowledgement has failed. */
-  readonly #unacknowledged = new Set<string>();
-  #waiting: Job<D>[] = [];
+  readonly #unacknowledged = new Map<string, Settlement>();
+  /** Aborts at the end of the grace period. */
+  readonly #finished = new AbortController();
+  #waiting: Held<D>[] = [];
   #onFree: (() => void) | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -88,14 +114,14 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
   protected abstract identityOf(delivery: D): string;
 
   protected accept(delivery: D): void {
-    const known = this.#jobs.get(delivery.id);
+    const known = this.held.get(delivery.id);
     if (known && this.identityOf(known.latest) === this.identityOf(delivery)) {
       known.latest = delivery;
       return;
     }
     if (known) this.#drop(known);
-    const job = { latest: delivery, controller: new AbortController() };
-    this.#jobs.set(delivery.id, job);
+    const job = { latest: delivery, since: performance.now(), controller: new AbortController() };
+    this.held.set(delivery.id, job);
     this.#waiting.push(job);
     this.#timer ??= setInterval(() => void this.#extend().catch(this.failed), this.terms.lease_ms / 3);
     this.#startJobs();
@@ -103,8 +129,35 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
 
   /** The server has taken back the deliveries that no handler has started. */
   protected forgetWaiting(): void {
-    for (const job of this.#waiting) this.#jobs.delete(job.latest.id);
+    for (const job of this.#waiting) this.#forget(job);
     this.#waiting = [];
+  }
+
+  /** Lets the running handler of a delivery end with a postponement. Returns false if there is none. */
+  protected postponeAfterHandler(delivery: D, delayMs: number): boolean {
+    const job = this.held.get(delivery.id);
+    if (job?.handled !== delivery || job.settling) return false;
+    job.postponeMs = delayMs;
+    return true;
+  }
+
+  /** Gives up a message that the server has removed. Its handler is told, and counts as running until it ends. */
+  protected abandon(job: Held<D>, reason: SynapError): void {
+    this.#drop(job);
+    if (!job.settling) job.controller.abort(reason);
+  }
+
+  /** How to settle a delivery whose handler has returned. An error counts as the handler's. */
+  protected successOf?(value: unknown): Settlement;
+
+  /** Returns the error if the server refuses the receipt. */
+  protected async settleOne(receipt: string, [verb, args]: Settlement): Promise<SynapError | undefined> {
+    return (await this.settle(verb, [receipt], args)).get(receipt);
+  }
+
+  /** A delivery whose handler has started could not be extended or settled. */
+  protected async refused(_: Held<D>, error: unknown): Promise<void> {
+    this.failed(error);
   }
 
   /** Resolves when no further delivery arrives. Those of running handlers stay leased. */
@@ -120,10 +173,12 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
       await Promise.all([within(this.graceMs, Promise.all(this.#running)), this.#releaseWaiting().catch(this.failed)]);
     }
     clearInterval(this.#timer);
-    const jobs = [...this.#jobs.values()];
+    const jobs = [...this.held.values()];
     const unfinished = jobs.filter((job) => !job.settling);
-    for (const job of unfinished) this.#jobs.delete(job.latest.id);
+    for (const job of unfinished) this.#forget(job);
     for (const job of unfinished) job.controller.abort();
+    for (const job of jobs) job.watch?.abort();
+    this.#finished.abort();
     await this.release(unfinished.map((job) => job.latest.receipt));
   }
 
@@ -166,47 +221,51 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     }
   }
 
-  async #process(job: Job<D>): Promise<void> {
+  async #process(job: Held<D>): Promise<void> {
     const handled = job.latest;
     const { id } = handled;
     const identity = this.identityOf(handled);
-    job.started = true;
-    const [verb, args] = this.#unacknowledged.delete(identity) ? ['ack'] : await this.#handle(job);
-    if (this.#jobs.get(id) !== job) return;
+    job.handled = handled;
+    const remembered = this.#unacknowledged.get(identity);
+    this.#unacknowledged.delete(identity);
+    const settlement = remembered ?? (await this.#handle(job));
+    if (this.held.get(id) !== job) return;
     job.settling = true;
     let settled: D;
     try {
-      settled = await this.#settleLatest(job, handled, verb, args);
+      settled = await this.#settleLatest(job, handled, settlement);
     } catch (error) {
       settled = job.latest;
-      if (verb === 'ack') this.#remember(identity);
-      this.failed(error);
+      if (settlement[0] === 'ack') this.#remember(identity, settlement);
+      await this.refused(job, error);
     }
-    if (this.#jobs.get(id) !== job) return;
-    this.#jobs.delete(id);
+    if (this.held.get(id) !== job) return;
+    this.#forget(job);
     // The next attempt after a nack can arrive before the answer. A closing worker releases it.
     if (job.latest !== settled) this.accept(job.latest);
   }
 
-  async #settleLatest(job: Job<D>, handled: D, verb: string, args?: object): Promise<D> {
+  async #settleLatest(job: Held<D>, handled: D, settlement: Settlement): Promise<D> {
     for (;;) {
       const { latest } = job;
       // The server has counted the expired lease as the failure, so the later delivery gets its own attempt.
-      if (verb === 'nack' && latest.deliveryCount > handled.deliveryCount) return handled;
-      const refusal = (await this.settle(verb, [latest.receipt], args)).get(latest.receipt);
+      if (settlement[0] === 'nack' && latest.deliveryCount > handled.deliveryCount) return handled;
+      const refusal = await this.settleOne(latest.receipt, settlement);
       if (!refusal) return latest;
       if (latest === job.latest) throw refusal;
     }
   }
 
-  async #handle(job: Job<D>): Promise<[verb: string, args?: object]> {
+  async #handle(job: Held<D>): Promise<Settlement> {
     const { latest, controller } = job;
     const overdue = () => new SynapError('LEASE_LOST', `the handler of ${latest.receipt} runs longer than leaseMaxMs`);
     try {
-      await runHandler((signal) => this.#handler(latest, signal), controller, this.#leaseMaxMs, overdue);
-      return ['ack'];
+      const handler = (signal: AbortSignal) => this.#handler(latest, signal);
+      const value = await runHandler(handler, controller, this.#leaseMaxMs, overdue, this.#finished.signal);
+      return job.postponeMs === undefined ? (this.successOf?.(value) ?? ['ack']) : postponement(job.postponeMs);
     } catch (thrown) {
-      if (this.#jobs.get(latest.id) === job) this.failed(controller.signal.aborted ? thrown : handlerFailed(thrown));
+      if (thrown instanceof Postpone && this.#family === 'queue') return postponement(thrown.delayMs);
+      if (this.held.get(latest.id) === job) this.failed(controller.signal.aborted ? thrown : handlerFailed(thrown));
       const error = messageOf(thrown)
         .slice(0, ERROR_CHARS_MAX)
         .replace(/\p{Surrogate}/gu, '\uFFFD');
@@ -214,13 +273,13 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     }
   }
 
-  #remember(identity: string): void {
-    const [oldest = ''] = this.#unacknowledged.add(identity);
+  #remember(identity: string, settlement: Settlement): void {
+    const [oldest = ''] = this.#unacknowledged.set(identity, settlement).keys();
     if (this.#unacknowledged.size > HELD_MAX) this.#unacknowledged.delete(oldest);
   }
 
   async #extend(): Promise<void> {
-    const held = [...this.#jobs.values()]
+    const held = [...this.held.values()]
       .filter((job) => !job.settling && job.expired !== job.latest.receipt)
       .slice(0, HELD_MAX)
       .map((job) => [job, job.latest.receipt] as const);
@@ -234,14 +293,18 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
       const refusal = refused.get(receipt);
       if (!refusal || job.settling || job.latest.receipt !== receipt) continue;
       job.expired = receipt;
-      if (job.started) this.failed(refusal);
+      if (job.handled) void this.refused(job, refusal);
       else this.#drop(job);
     }
   }
 
-  #drop(job: Job<D>): void {
-    if (!this.#waiting.includes(job)) return;
-    this.#waiting = this.#waiting.filter((each) => each !== job);
-    this.#jobs.delete(job.latest.id);
+  #drop(job: Held<D>): void {
+    if (!job.handled) this.#waiting = this.#waiting.filter((each) => each !== job);
+    this.#forget(job);
+  }
+
+  #forget(job: Held<D>): void {
+    if (this.held.get(job.latest.id) === job) this.held.delete(job.latest.id);
+    job.watch?.abort();
   }
 }

@@ -1,9 +1,10 @@
 import type { SynapCore } from './client.js';
-import { messageOf } from './errors.js';
+import type { CommandOptions } from './envelope.js';
+import { SynapError, messageOf } from './errors.js';
 import { type Fields, asBytes, asJson, asText, only, valueOf } from './fields.js';
-import { type LeaseOptions, LeaseWorker, heldCount } from './leases.js';
+import { type LeaseOptions, LeaseWorker, type Settlement, heldCount, postponement } from './leases.js';
 import type { Live } from './subscription.js';
-import { PermanentFailure, type WorkHandler } from './worker.js';
+import { PermanentFailure, type WorkHandler, delayOf } from './worker.js';
 
 /** A message of a queue with its payload. */
 export class QueueMessage {
@@ -51,18 +52,33 @@ export class QueueMessage {
   }
 }
 
+/** Leaves a postponement to the worker. Returns false if no handler of the delivery runs. */
+type Defer = (delivery: Delivery, delayMs: number) => boolean;
+
 /** A message of a queue under a lease. */
 export class Delivery extends QueueMessage {
   readonly receipt: string;
   /** Whether it was delivered before, also if that ended with a release or a lost connection. */
   readonly redelivered: boolean;
   readonly maxDeliveries: number;
+  readonly #synap: SynapCore;
+  readonly #defer: Defer | undefined;
 
-  constructor(queue: string, fields: Fields, exactValues = false) {
-    super(queue, fields, exactValues);
+  constructor(queue: string, fields: Fields, synap: SynapCore, defer?: Defer) {
+    super(queue, fields, synap.exactValues);
+    this.#synap = synap;
+    this.#defer = defer;
     this.receipt = fields.receipt as string;
     this.redelivered = fields.redelivered === true || this.deliveryCount > 1;
     this.maxDeliveries = fields.max_deliveries as number;
+  }
+
+  /** Has it delivered again after the delay, without using an attempt. In a handler, this happens when it returns. */
+  async postpone(delayMs: number, call?: CommandOptions): Promise<void> {
+    const wholeMs = delayOf(delayMs);
+    if (this.#defer?.(this, wholeMs)) return;
+    const [, args] = postponement(wholeMs);
+    await this.#synap.command('queue.nack', { ...args, queue: this.queue, receipt: this.receipt }, call);
   }
 }
 
@@ -75,6 +91,7 @@ export interface QueueWorkerOptions extends LeaseOptions {
 export class QueueWorker extends LeaseWorker<Delivery> {
   readonly #queue: string;
   readonly #prefetch: number;
+  readonly #defer: Defer = (delivery, delayMs) => this.postponeAfterHandler(delivery, delayMs);
   #subscription: Live | undefined;
   #unwatch: (() => void) | undefined;
 
@@ -91,7 +108,7 @@ export class QueueWorker extends LeaseWorker<Delivery> {
       const args = { queue: this.#queue, ...this.terms, prefetch: this.#prefetch };
       const onMessage = only(
         'message',
-        (fields) => new Delivery(this.#queue, fields, this.synap.exactValues),
+        (fields) => new Delivery(this.#queue, fields, this.synap, this.#defer),
         (each) => this.accept(each),
       );
       this.closing.onabort = () => resolve();
@@ -106,6 +123,20 @@ export class QueueWorker extends LeaseWorker<Delivery> {
 
   protected identityOf({ id, publishedMs }: Delivery): string {
     return `${id} ${publishedMs}`;
+  }
+
+  /** A server below feature level 9 cannot postpone. The delay then uses an attempt, as the end of the lease would. */
+  protected override async settleOne(receipt: string, settlement: Settlement): Promise<SynapError | undefined> {
+    try {
+      return await super.settleOne(receipt, settlement);
+    } catch (error) {
+      const delay_ms = settlement[1]?.delay_ms;
+      if (!delay_ms || !(error instanceof SynapError) || !/^(INVALID_ARGUMENT|FEATURE_NOT_READY)$/.test(error.code)) {
+        throw error;
+      }
+      const { message } = this.failed(new SynapError(error.code, `cannot postpone: ${error.message}`));
+      return super.settleOne(receipt, ['nack', { error: message, delay_ms }]);
+    }
   }
 
   protected override pause(): Promise<void> {

@@ -3,10 +3,21 @@ import { type DeadLetter, type DeadLetterFilter, DeadMessage, type RedriveState 
 import type { CommandOptions } from './envelope.js';
 import { type Fields, camel, field, pages, snake } from './fields.js';
 import { Delivery, QueueWorker, type QueueWorkerOptions } from './queue-worker.js';
+import { type ListedMessage, type MessageState, StoredMessage } from './stored-messages.js';
 import { type ValueRules, stored } from './values.js';
 import type { WorkHandler, Worker } from './worker.js';
 
-export interface QueueSettings {
+/** Limits across all workers. 0 means unlimited. */
+export interface DeliveryLimits {
+  /** The most messages under a lease, including prefetched ones. */
+  inFlightMax?: number;
+  /** The most deliveries in any window of `ratePeriodMs`. */
+  rateMax?: number;
+  /** Default: 1,000. */
+  ratePeriodMs?: number;
+}
+
+export interface QueueSettings extends DeliveryLimits {
   maxDepth?: number;
   maxBytes?: number;
   overflow?: 'reject' | 'drop_oldest';
@@ -47,7 +58,7 @@ export interface ReceiveOptions {
   waitMs?: number;
 }
 
-/** Give at most one of `delayMs`, `backoff` and `release`. */
+/** `backoff` excludes `delayMs` and `release`. */
 export interface NackOptions {
   error?: string;
   delayMs?: number;
@@ -62,12 +73,26 @@ export interface QueueStats {
   delayed: number;
   inFlight: number;
   deadLetters: number;
+  /** The consumers that have messages in flight. */
   consumers: number;
+  /** The consumers that have a subscription, wait in a receive, or hold a lease. */
+  workersConnected: number;
+  /** Up to 100 of them. */
+  workers: ConnectedWorker[];
   published: number;
   acked: number;
   nacked: number;
   rejected: number;
   oldestReadyAgeMs: number;
+}
+
+export interface ConnectedWorker {
+  consumer: string;
+  inFlight: number;
+  /** Only a subscription has one. */
+  prefetch?: number;
+  /** When its subscription or wait began; null if it only holds leases. */
+  connectedMs: number | null;
 }
 
 type Held = Pick<Delivery, 'queue' | 'receipt'>;
@@ -92,7 +117,31 @@ export class Queues {
   }
 
   async stats(queue: string, call?: CommandOptions): Promise<QueueStats> {
-    return camel(await this.#synap.command<object>('queue.stats', { queue }, call));
+    const stats = await this.#synap.command<{ workers?: Fields[] }>('queue.stats', { queue }, call);
+    return camel({ ...stats, workers: (stats.workers ?? []).map(camel) });
+  }
+
+  /** Lists messages without receiving them. */
+  async *messages(
+    queue: string,
+    { state }: { state?: MessageState } = {},
+    call?: CommandOptions,
+  ): AsyncGenerator<ListedMessage> {
+    for await (const fields of pages(this.#synap, 'queue.messages', { queue, state }, call)) {
+      // A server of version 1.1 ignores the filter.
+      if (!state || fields.state === state) yield withId<ListedMessage>(fields);
+    }
+  }
+
+  /** Returns a message without receiving it. */
+  async peek(queue: string, id: string, call?: CommandOptions): Promise<StoredMessage> {
+    const fields = await this.#synap.command<Fields>('queue.peek', { queue, message_id: id }, call);
+    return new StoredMessage(queue, fields, this.#synap.exactValues);
+  }
+
+  /** Makes delayed messages ready at once, and returns how many were delayed. */
+  promote(queue: string, ids: readonly string[], call?: CommandOptions): Promise<number> {
+    return this.#count('queue.promote', queue, 'ids', ids, call);
   }
 
   /** Text and bytes are stored as they are, other values as JSON. */
@@ -131,7 +180,7 @@ export class Queues {
   async receive(queue: string, options: ReceiveOptions = {}, call?: CommandOptions): Promise<Delivery[]> {
     const args = { ...snake(options), queue };
     const { messages } = await this.#synap.command<{ messages: Fields[] }>('queue.receive', args, call);
-    return messages.map((fields) => new Delivery(queue, fields, this.#synap.exactValues));
+    return messages.map((fields) => new Delivery(queue, fields, this.#synap));
   }
 
   ack(delivery: Held, call?: CommandOptions): Promise<void> {
@@ -183,16 +232,36 @@ export class Queues {
     return (await this.#synap.command<{ stopped: boolean }>('queue.redrivestop', { queue }, call)).stopped;
   }
 
-  /** Removes messages by their ids, and returns how many existed. */
-  async removeDeadLetters(queue: string, ids: readonly string[], call?: CommandOptions): Promise<number> {
-    if (ids.length === 0) return 0;
-    const { results } = await this.#synap.command<{ results: Fields[] }>('queue.remove', { queue, ids }, call);
-    return results.filter((each) => each.success).length;
+  /** Removes dead letters by their ids, and returns how many. A message that was redriven meanwhile stays. */
+  discardDeadLetters(queue: string, ids: readonly string[], call?: CommandOptions): Promise<number> {
+    return this.#count('queue.remove', queue, 'dead_ids', ids, call);
+  }
+
+  /**
+   * Removes messages by their ids, and returns how many existed.
+   *
+   * @deprecated It also removes a message that was redriven meanwhile. Use `discardDeadLetters`.
+   */
+  removeDeadLetters(queue: string, ids: readonly string[], call?: CommandOptions): Promise<number> {
+    return this.#count('queue.remove', queue, 'ids', ids, call);
   }
 
   /** Removes all dead letters, and returns their number. */
   async purgeDeadLetters(queue: string, call?: CommandOptions): Promise<number> {
     return (await this.#synap.command<{ purged: number }>('queue.purge', { queue, scope: 'dead' }, call)).purged;
+  }
+
+  /** Returns for how many ids the command has succeeded. */
+  async #count(
+    command: string,
+    queue: string,
+    argument: string,
+    ids: readonly string[],
+    call?: CommandOptions,
+  ): Promise<number> {
+    if (ids.length === 0) return 0;
+    const { results } = await this.#synap.command<{ results: Fields[] }>(command, { queue, [argument]: ids }, call);
+    return results.filter((each) => each.success).length;
   }
 
   async #settle(verb: string, { queue, receipt }: Held, options: object, call?: CommandOptions): Promise<void> {

@@ -1,12 +1,30 @@
 import type { SynapCore } from './client.js';
-import { SynapError, closedError, messageOf, notify, positive, report } from './errors.js';
+import { SynapError, closedError, invalid, messageOf, notify, positive, report } from './errors.js';
+import { onAbort } from './options.js';
 
 /** A handler throws it if another attempt cannot succeed. */
 export class PermanentFailure extends Error {
   override readonly name = 'PermanentFailure';
 }
 
-/** `signal` asks the handler to stop: the worker no longer waits for it. */
+/** The handler of a queue or a job throws it to get the message again after the delay. This uses no attempt. */
+export class Postpone extends Error {
+  override readonly name = 'Postpone';
+  readonly delayMs: number;
+
+  constructor(delayMs: number) {
+    super(`postponed by ${delayMs} ms`);
+    this.delayMs = delayOf(delayMs);
+  }
+}
+
+/** Rounds a delay up, because a computed one is rarely whole. */
+export function delayOf(delayMs: number): number {
+  if (!Number.isFinite(delayMs) || delayMs < 0) throw invalid(`delayMs must be a number from 0, not ${delayMs}`);
+  return Math.ceil(delayMs);
+}
+
+/** `signal` asks the handler to stop: its job is cancelled, or the worker no longer waits for it. */
 export type WorkHandler<D> = (delivery: D, signal: AbortSignal) => unknown;
 
 export interface WorkerOptions {
@@ -28,15 +46,15 @@ const FATAL =
   /^(CLIENT_CLOSED|NO_WEBSOCKET|UNAUTHENTICATED|WRONG_CREDENTIALS|HOOK_REFUSED|NO_PERMISSION|INVALID_ARGUMENT|WRONG_TYPE|MEMBER_REPLACED)$/;
 
 /** Resolves after the time, or earlier when the signal aborts. */
-export function pause(millis: number, signal: AbortSignal): Promise<void> {
+export function pause(millis: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const end = () => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', end);
+      unwatch();
       resolve();
     };
-    const timer = setTimeout(end, signal.aborted ? 0 : millis);
-    signal.addEventListener('abort', end);
+    const timer = setTimeout(end, signal?.aborted ? 0 : Math.max(0, millis));
+    const unwatch = onAbort(signal, end);
   });
 }
 
@@ -48,21 +66,26 @@ export async function within(millis: number, work: Promise<unknown>): Promise<vo
 
 /**
  * Runs a handler. After `millisMax` it fails with the error of `overdue` and aborts the handler's signal, because
- * nothing can stop a handler that hangs.
+ * nothing can stop a handler that hangs. That time limit ends when `abandoned` aborts.
  */
 export function runHandler(
   handler: (signal: AbortSignal) => unknown,
   controller: AbortController,
   millisMax: number,
   overdue: () => SynapError,
+  abandoned = controller.signal,
 ): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
+      stopTimer();
       controller.abort(overdue());
       reject(controller.signal.reason as SynapError);
     }, millisMax);
-    const stopTimer = () => clearTimeout(timer);
-    controller.signal.addEventListener('abort', stopTimer);
+    const stopTimer = () => {
+      clearTimeout(timer);
+      unwatch();
+    };
+    const unwatch = onAbort(abandoned, stopTimer);
     void (async () => handler(controller.signal))().then(resolve, reject).then(stopTimer);
   });
 }

@@ -1,0 +1,140 @@
+import type { SynapCore } from './client.js';
+import { SynapError, messageOf } from './errors.js';
+import { camel, orIf } from './fields.js';
+import type { JobWaits } from './job-waits.js';
+import type { JobRun } from './jobs.js';
+import type { Held, Settlement } from './leases.js';
+import { type Delivery, QueueWorker, type QueueWorkerOptions } from './queue-worker.js';
+import { embedded } from './values.js';
+import { PermanentFailure, type WorkHandler } from './worker.js';
+
+export interface JobWorkerOptions extends QueueWorkerOptions {
+  /** Stores the handler's return value as the result of the job. Default: false. */
+  returnsResult?: boolean;
+}
+
+/** The worker watches a job for its cancellation once it has held it for this time. */
+const WATCH_AFTER_MS = 250;
+/** The worker no longer holds the job. */
+const GONE = /^(LEASE_LOST|MESSAGE_NOT_FOUND)$/;
+/** No attempt can store this result. */
+const RESULT_REFUSED = /^(INVALID_ARGUMENT|BODY_TOO_LARGE|VALUE_TOO_LARGE)$/;
+
+/** A queue worker that stores results, and tells a handler when its job is cancelled. */
+export class JobWorker extends QueueWorker {
+  readonly #type: string;
+  readonly #waits: JobWaits;
+  readonly #returnsResult: boolean;
+  /** One timer for all jobs, so that a short job costs none. */
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #hasFinished = false;
+
+  constructor(
+    synap: SynapCore,
+    waits: JobWaits,
+    type: string,
+    handler: WorkHandler<Delivery>,
+    options: JobWorkerOptions,
+  ) {
+    super(synap, `{logs}:jobs:${type}`, handler, options);
+    this.#type = type;
+    this.#waits = waits;
+    this.#returnsResult = options.returnsResult ?? false;
+  }
+
+  protected override accept(delivery: Delivery): void {
+    super.accept(delivery);
+    if (!this.#hasFinished) this.#timer ??= setTimeout(() => this.#watchSlowJobs(), WATCH_AFTER_MS);
+  }
+
+  protected override release(receipts: string[]): Promise<void> {
+    this.#hasFinished = true;
+    clearTimeout(this.#timer);
+    return super.release(receipts);
+  }
+
+  protected override successOf(value: unknown): Settlement {
+    if (!this.#returnsResult) return ['ack'];
+    try {
+      return ['ack', { complete: true, result: embedded(value, this.synap) }];
+    } catch (cause) {
+      throw unstorable(cause);
+    }
+  }
+
+  protected override async settleOne(receipt: string, settlement: Settlement): Promise<SynapError | undefined> {
+    const [verb, args] = settlement;
+    if (verb !== 'ack' || !args) return super.settleOne(receipt, settlement);
+    try {
+      const report = { ...args, type: this.#type, receipt };
+      const { status } = await this.synap.command<JobRun>('jobs.report', report, { onIgnored() {} });
+      if (status === 'completed') return undefined;
+    } catch (error) {
+      if (!(error instanceof SynapError)) throw error;
+      if (GONE.test(error.code)) return error;
+      if (!RESULT_REFUSED.test(error.code)) throw error;
+      const { message } = this.failed(new SynapError(error.code, unstorable(error).message, { cause: error }));
+      return super.settleOne(receipt, ['reject', { error: message }]);
+    }
+    // A server without `complete` has only stored the result.
+    return super.settleOne(receipt, ['ack']);
+  }
+
+  protected override async refused(held: Held<Delivery>, error: unknown): Promise<void> {
+    const isGone = error instanceof SynapError && GONE.test(error.code);
+    if (isGone && (await this.#isCancelled(held.latest).catch(() => false))) this.#cancel(held);
+    else this.failed(error);
+  }
+
+  #watchSlowJobs(): void {
+    this.#timer = undefined;
+    for (const held of this.held.values()) {
+      const leftMs = Math.ceil(held.since + WATCH_AFTER_MS - performance.now());
+      if (leftMs > 0) this.#timer ??= setTimeout(() => this.#watchSlowJobs(), leftMs);
+      else if (!held.watch && !held.settling) this.#watch(held).catch(this.failed);
+    }
+  }
+
+  /** A prefetched job is watched too, so that its handler does not start after the cancellation. */
+  async #watch(held: Held<Delivery>): Promise<void> {
+    held.watch = new AbortController();
+    let id = this.#runIdOf(held.latest);
+    const isCancelled = (run: JobRun) => {
+      if (isRunOf(held.latest, run)) return run.status === 'cancelled';
+      id = directRunId(this.#type, held.latest);
+      return false;
+    };
+    if (await this.#waits.until(() => id, isCancelled, held.watch.signal)) this.#cancel(held);
+  }
+
+  async #isCancelled(delivery: Delivery): Promise<boolean> {
+    for (const id of new Set([this.#runIdOf(delivery), directRunId(this.#type, delivery)])) {
+      const found = await this.synap.command<object>('jobs.get_run', { id }).catch(orIf('JOB_NOT_FOUND', undefined));
+      const run = found && camel<JobRun>(found);
+      if (run && isRunOf(delivery, run)) return run.status === 'cancelled';
+    }
+    return false;
+  }
+
+  #cancel(held: Held<Delivery>): void {
+    this.abandon(held, new SynapError('JOB_CANCELLED', `the job ${this.#runIdOf(held.latest)} was cancelled`));
+  }
+
+  #runIdOf(delivery: Delivery): string {
+    return delivery.headers.job_id ?? directRunId(this.#type, delivery);
+  }
+}
+
+/** The id of the run of a message that was published directly to the queue. */
+export function directRunId(type: string, delivery: Delivery): string {
+  return `${type}:message:${delivery.id}`;
+}
+
+/** A copy of a job's message has the headers of the original, but a run of its own. */
+function isRunOf(delivery: Delivery, run: JobRun): boolean {
+  return run.queue === delivery.queue && (run.messageId ?? delivery.id) === delivery.id;
+}
+
+function unstorable(cause: unknown): PermanentFailure {
+  return new PermanentFailure(`the result cannot be stored: ${messageOf(cause)}`, { cause });
+}
