@@ -13,7 +13,10 @@ from .errors import (
     DecodeError,
     IndeterminateError,
     InvalidRequestError,
+    JobFailedError,
+    JobTimeoutError,
     PermanentFailure,
+    Postpone,
     RejectedError,
     ServerFaultError,
     SynapError,
@@ -25,7 +28,7 @@ from .kv import KeyEvent, SetResult, Taken, Versioned
 from .logs import Ingested
 from .presence import Joined, Left, Member
 from .pubsub import Message
-from .queues import Delivery, Published
+from .queues import Delivery, Published, StoredMessage
 from .rooms import EventPage, PublishedEvent
 from .sorted_sets import Scored
 from .subscription import Gap, Subscription
@@ -50,9 +53,11 @@ __all__ = [
     "Ingested",
     "InvalidRequestError",
     "Job",
+    "JobFailedError",
     "JobRun",
     "JobSchedule",
     "JobTick",
+    "JobTimeoutError",
     "JobType",
     "Joined",
     "Json",
@@ -62,6 +67,7 @@ __all__ = [
     "Message",
     "NewEvent",
     "PermanentFailure",
+    "Postpone",
     "Published",
     "PublishedEvent",
     "PublishedToTopic",
@@ -71,6 +77,7 @@ __all__ = [
     "ServerFaultError",
     "SetResult",
     "State",
+    "StoredMessage",
     "Subscription",
     "Synap",
     "SynapError",

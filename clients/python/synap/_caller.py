@@ -8,7 +8,7 @@ from ._calls import Call
 from ._link import Link
 from ._sources import add_sources
 from ._values import Fields, Json, arguments
-from .aio._caller import _TIMEOUT_MAX
+from .aio._caller import TIMEOUT_MAX as TIMEOUT_MAX
 from .errors import RejectedError
 
 
@@ -26,8 +26,8 @@ class Caller:
     """Whether each result is an event or a page of events."""
 
     def __post_init__(self) -> None:
-        if not 0 < self.timeout <= _TIMEOUT_MAX:
-            raise ValueError(f"timeout must be above 0 and at most {_TIMEOUT_MAX} seconds")
+        if not 0 < self.timeout <= TIMEOUT_MAX:
+            raise ValueError(f"timeout must be above 0 and at most {TIMEOUT_MAX} seconds")
 
     def __call__(self, name: str, /, **named: object) -> Json:
         return self.send(name, arguments(named))
@@ -49,6 +49,12 @@ class Caller:
         if self.reads_events:
             add_sources(call.reply, call.result)
         return call.result
+
+    def without_warning(self, name: str, /, **named: object) -> tuple[Json, list[str]]:
+        """Returns the result, and the arguments that the server does not know."""
+        call = self._prepare(name, arguments(named))
+        self.link.execute((call,), self.timeout + call.wait)
+        return call.result, call.ignored or []
 
     def each(self, name: str, payloads: Sequence[Fields]) -> list[Json]:
         """Sends a command once for each payload, and then waits for the answers."""

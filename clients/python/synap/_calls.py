@@ -284,7 +284,8 @@ class Calls:
             # The server has repeated what it could. A write would be executed after later ones of its session.
             # A group membership that is renewed too late expires again.
             is_alone = call.session not in (None, self._session)
-            return is_alone or call.name in READS or call.name in ("group.heartbeat", "group.join")
+            is_last_report = call.name == "jobs.report" and bool(call.payload.get("complete"))
+            return is_alone or is_last_report or call.name in READS or call.name in ("group.heartbeat", "group.join")
         if call.in_doubt or call.name.startswith("subscription."):
             return error.retry_is_safe and error.code != "HOOK_FAILED"
         return error.code in _TEMPORARY

@@ -195,7 +195,7 @@ class OrderedWorker(Worker):
                 over.wait(_BEAT_SECONDS)
                 continue
             partition.attempt_ends = time.monotonic() + self._attempt_max
-            failure = call_handler(self._handler, event)
+            _, failure = call_handler(self._handler, event)
             partition.attempt_ends = math.inf
             if failure is None:
                 return True

@@ -5,11 +5,12 @@ import inspect
 import math
 import queue
 import threading
+import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from contextvars import copy_context
-from typing import TypeAlias, TypeVar
+from typing import Any, TypeAlias, TypeVar
 
 from .errors import UnavailableError
 
@@ -18,6 +19,7 @@ T = TypeVar("T")
 Handler: TypeAlias = Callable[[T], object]
 TokenSource: TypeAlias = Callable[[], str]
 Flag = threading.Event
+Cancellation = threading.Event
 Queue = queue.SimpleQueue
 
 ATTEMPT_MAX = math.inf
@@ -81,16 +83,26 @@ def check_handler(handler: Callable[..., object]) -> None:
         raise TypeError("an async handler needs a worker of AsyncSynap")
 
 
-def call_handler(handler: Handler[T], item: T) -> BaseException | None:
-    """Returns the handler's failure."""
+def sleep(seconds: float) -> None:
+    time.sleep(seconds)
+
+
+def nothing_to_await() -> Any:
+    return None
+
+
+def call_handler(
+    handler: Handler[T], item: T, cancellation: threading.Event | None = None
+) -> tuple[object, BaseException | None]:
+    """Returns the handler's result and failure. The handler has to check `cancellation` itself."""
     try:
         result = handler(item)
     except BaseException as failure:  # Also SystemExit, which would end only this thread, and silently.
-        return failure
+        return None, failure
     if inspect.iscoroutine(result):
         result.close()
-        return TypeError("the handler has returned a coroutine, which nothing awaits")
-    return None
+        return None, TypeError("the handler has returned a coroutine, which nothing awaits")
+    return result, None
 
 
 _OVERDUE_CALLS_MAX = 64

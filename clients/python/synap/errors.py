@@ -1,5 +1,11 @@
 """The errors of calls. The class of an error says whether the request was executed."""
 
+import math
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .jobs import JobRun
+
 
 class SynapError(Exception):
     """A call failed. `code` is a stable name, of the server or of the client."""
@@ -38,6 +44,33 @@ class IndeterminateError(SynapError):
 
 class ServerFaultError(SynapError):
     """The server failed, or is not a Synap server."""
+
+
+class JobFailedError(SynapError):
+    """An awaited job has ended as `dead`, `cancelled` or `unknown`. The code is `JOB_FAILED`."""
+
+    def __init__(self, run: "JobRun") -> None:
+        reason = f": {run.last_error}" if run.last_error else ""
+        super().__init__("JOB_FAILED", f"the job {run.id} has ended as {run.status}{reason}")
+        self.args, self.run = (run,), run
+
+
+class JobTimeoutError(SynapError):
+    """An awaited job has not ended in time, and is not cancelled. The code is `JOB_TIMEOUT`."""
+
+    def __init__(self, id: str, timeout: float) -> None:
+        super().__init__("JOB_TIMEOUT", f"the job {id} has not ended within {timeout:g} s")
+        self.args, self.id = (id, timeout), id
+
+
+class Postpone(Exception):
+    """The handler of a queue or a job raises this to get the message again in `delay` seconds. It uses no attempt."""
+
+    def __init__(self, delay: float) -> None:
+        if not 0 <= delay < math.inf:
+            raise ValueError(f"delay must be a number of seconds from 0, not {delay}")
+        super().__init__(delay)
+        self.delay = delay
 
 
 class PermanentFailure(Exception):

@@ -1,19 +1,24 @@
 # Generated from aio/jobs.py by generate.py. Do not edit.
 """Background jobs and their schedules. Records have the server's names; their times are in milliseconds."""
 
+import secrets
+import time
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from ._caller import Caller
-from ._runtime import Handler, check_handler
-from ._values import Json, checked, millis, record
+from ._caller import TIMEOUT_MAX, Caller
+from ._job_worker import BACKOFF, JobWorker, wait_max
+from ._options import pause
+from ._runtime import Cancellation, Handler, sleep
+from ._values import Fields, Json, checked, millis, record
+from .aio.jobs import _LONG_POLLS_MAX, _REPLY_SECONDS, _job_fields
 from .aio.jobs import JobRun as JobRun
 from .aio.jobs import JobSchedule as JobSchedule
 from .aio.jobs import JobTick as JobTick
 from .aio.jobs import JobType as JobType
-from .aio.jobs import _job_fields
-from .queues import Delivery, Queues
+from .errors import IndeterminateError, JobFailedError, JobTimeoutError, SynapError, UnavailableError
+from .queues import Delivery
 from .worker import Worker
 
 
@@ -31,12 +36,18 @@ class Job:
     schedule: str | None = None
     tick_ms: int | None = None
     delivery: Delivery = field(repr=False)
+    cancelled: Cancellation = field(default_factory=Cancellation, repr=False, compare=False)
+    """An event that is set when the job is cancelled. In an event loop, the handler's task is cancelled too."""
     _call: Caller = field(repr=False, compare=False)
 
     def report(self, progress: int | None = None, note: str | None = None, result: object = None) -> None:
         """Stores the progress from 0 to 100, a note or the result in the history."""
         named = {"progress": progress, "note": note, "result": checked(result, self._call.exact_values)}
         self._call("jobs.report", type=self.type, receipt=self.delivery.receipt, **named)
+
+    def postpone(self, delay: float) -> None:
+        """When the handler returns, the job waits for `delay` seconds and runs again. This uses no attempt."""
+        self.delivery.postpone(delay)
 
 
 class Jobs:
@@ -49,6 +60,12 @@ class Jobs:
         self, type: str, handler: Literal["worker", "webhook"] = "worker", **settings: int | str
     ) -> JobType:
         return record(JobType, self._call("jobs.create_type", type=type, handler=handler, **settings))
+
+    def declare_type(
+        self, type: str, handler: Literal["worker", "webhook"] = "worker", **settings: int | str
+    ) -> JobType:
+        """Creates a type, or applies the given settings to it. A program can call it at each start."""
+        return self.create_type(type, handler, **settings, upsert=True)
 
     def get_type(self, type: str) -> JobType:
         return record(JobType, self._call("jobs.get_type", type=type))
@@ -75,10 +92,35 @@ class Jobs:
         causation_id: str | None = None,
     ) -> JobRun:
         """Publishes a job with a JSON payload. If the history has one with this `key`, that is returned instead."""
-        named = {"key": key, "delay_ms": millis(delay), "correlation_id": correlation_id, "causation_id": causation_id}
-        return record(
-            JobRun, self._call("jobs.run", type=type, payload=checked(payload, self._call.exact_values), **named)
-        )
+        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        return record(JobRun, self._call("jobs.run", **start))
+
+    def run_and_wait(
+        self,
+        type: str,
+        payload: object = None,
+        *,
+        timeout: float = 60,
+        key: str | None = None,
+        delay: float | None = None,
+        correlation_id: str | None = None,
+        causation_id: str | None = None,
+    ) -> JobRun:
+        """Publishes a job, and waits as `wait_for` does. After a lost connection, it repeats the start with its key."""
+        key = secrets.token_hex(16) if key is None else key
+        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        return self._completion(f"{type}:{key}", timeout, start)
+
+    def wait_for(self, id: str, timeout: float = 60) -> JobRun:
+        """Returns the run with its result when the job has completed, also after a reconnect or a failover.
+
+        Raises `JobFailedError` if it ends in another way, and `JobTimeoutError` after `timeout` seconds.
+        """
+        return self._completion(id, timeout, None)
+
+    def cancel(self, id: str) -> JobRun:
+        """Ends a job that waits or runs, and tells its handler. A run that has ended is returned as it is."""
+        return record(JobRun, self._call("jobs.cancel", id=id))
 
     def get_run(self, id: str) -> JobRun:
         return record(JobRun, self._call("jobs.get_run", id=id))
@@ -90,6 +132,10 @@ class Jobs:
 
     def create_schedule(self, id: str, type: str, cron: str, **settings: object) -> JobSchedule:
         return self._schedule("jobs.create_schedule", id=id, type=type, cron=cron, **settings)
+
+    def declare_schedule(self, id: str, type: str, cron: str, **settings: object) -> JobSchedule:
+        """Creates a schedule, or applies the given settings. If they are unchanged, no tick is lost or repeated."""
+        return self.create_schedule(id, type, cron, **settings, upsert=True)
 
     def get_schedule(self, id: str) -> JobSchedule:
         return self._schedule("jobs.get_schedule", id=id)
@@ -128,17 +174,58 @@ class Jobs:
         lease: float = 30,
         lease_max: float = 3600,
         grace: float = 30,
+        returns_result: bool = False,
     ) -> Worker:
-        """Starts to call `handler` for each job of a type, with the rules of a queue's worker."""
-        check_handler(handler)
-        return Queues(self._call).worker(
-            f"{{logs}}:jobs:{type}",
-            lambda delivery: handler(record(Job, {**_job_fields(type, delivery), "_call": self._call})),
-            concurrency=concurrency,
-            lease=lease,
-            lease_max=lease_max,
-            grace=grace,
-        )
+        """Starts to call `handler` for each job of a type, with the rules of a queue's worker.
+
+        With `returns_result`, the handler's return value is stored as the result of the job.
+        """
+
+        def job_of(delivery: Delivery, cancelled: Cancellation) -> Job:
+            return record(Job, {**_job_fields(type, delivery), "cancelled": cancelled, "_call": self._call})
+
+        return JobWorker(self._call, type, handler, job_of, returns_result, concurrency, lease, lease_max, grace)
+
+    def _start(
+        self,
+        type: str,
+        payload: object,
+        key: str | None,
+        delay: float | None,
+        correlation_id: str | None,
+        causation_id: str | None,
+    ) -> Fields:
+        """Returns the arguments of `jobs.run`."""
+        named = {"key": key, "delay_ms": millis(delay), "correlation_id": correlation_id, "causation_id": causation_id}
+        return {"type": type, "payload": checked(payload, self._call.exact_values), **named}
+
+    def _completion(self, id: str, timeout: float, start: Fields | None) -> JobRun:
+        if not timeout > 0:
+            raise ValueError("timeout must be above 0")
+        deadline, failures = time.monotonic() + timeout, 0
+        failure: SynapError | None = None
+        while (left := deadline - (sent := time.monotonic())) > 0:
+            open_calls = len(self._call.link.calls.open)
+            # A start must not queue up behind other long polls.
+            wait = 0 if start and open_calls >= _LONG_POLLS_MAX else min(left, wait_max(open_calls))
+            call = replace(self._call, timeout=min(left - wait + _REPLY_SECONDS, TIMEOUT_MAX))
+            try:
+                run = call("jobs.run" if start else "jobs.get_run", **(start or {"id": id}), wait_ms=millis(wait))
+            except (IndeterminateError, UnavailableError) as error:
+                if error.code == "CLIENT_CLOSED":
+                    raise
+                failure = error
+            else:
+                if run.get("status") == "completed":
+                    return record(JobRun, run)
+                if run.get("status") in ("dead", "cancelled", "unknown"):
+                    raise JobFailedError(record(JobRun, run))
+                start = failure = None
+            # A server that replies early, as one without `wait_ms` does, is polled with backoff.
+            failures = 0 if failure is None and time.monotonic() - sent >= wait / 2 else failures + 1
+            if failures:
+                sleep(max(0, min(pause(failures - 1, BACKOFF), deadline - time.monotonic())))
+        raise JobTimeoutError(id, timeout) from failure
 
     def _schedule(self, command: str, **named: object) -> JobSchedule:
         return record(JobSchedule, self._call(command, **checked(named, self._call.exact_values)))

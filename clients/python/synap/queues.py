@@ -1,16 +1,53 @@
 # Generated from aio/queues.py by generate.py. Do not edit.
 """Work queues."""
 
+import warnings
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
+from typing import Any
 
 from ._caller import Caller
 from ._leases import Leases
-from ._runtime import Handler
+from ._runtime import Handler, nothing_to_await
 from ._values import Fields, bytes_of, millis, record, several, stored_field
 from .aio.queues import Delivery as Delivery
+from .aio.queues import MessageState as MessageState
 from .aio.queues import Published as Published
+from .aio.queues import StoredMessage as StoredMessage
 from .dead_letters import DeadLetter, RedriveState
-from .worker import LeaseWorker, Worker, consumer_name
+from .errors import Postpone, RejectedError
+from .worker import Attempt, LeaseWorker, Worker, consumer_name
+
+
+class QueueWorker(LeaseWorker[Delivery]):
+    """A worker whose handlers can postpone a message."""
+
+    def __init__(
+        self,
+        call: Caller,
+        queue: str,
+        handler: Handler[Any],
+        concurrency: int,
+        lease: float,
+        lease_max: float,
+        grace: float,
+    ) -> None:
+        consumer = consumer_name()
+
+        def receive(call: Caller, limit: int, wait: float) -> list[Delivery]:
+            return Queues(call).receive(queue, limit, wait=wait, lease=lease, consumer=consumer)
+
+        super().__init__(Queues(call), {"queue": queue}, receive, handler, concurrency, lease, lease_max, grace)
+
+    def _item_of(self, attempt: Attempt[Delivery]) -> object:
+        def postpone(postponed: Postpone) -> object:
+            if attempt.runner is None:
+                raise RejectedError("LEASE_LOST", "the handler of the delivery has ended")
+            attempt.postponed = postponed
+            return nothing_to_await()
+
+        attempt.delivery._on_postpone(postpone)
+        return attempt.delivery
 
 
 class Queues(Leases[Delivery]):
@@ -29,6 +66,22 @@ class Queues(Leases[Delivery]):
 
     def stats(self, queue: str) -> Fields:
         return dict(self._call("queue.stats", queue=queue))
+
+    def messages(self, queue: str, *, state: MessageState | None = None) -> Iterator[Fields]:
+        """Yields messages without their payloads, and without receiving them. A delayed one has `due_ms`."""
+        for each in self._call.pages("queue.messages", queue=queue, state=state):
+            # A server of version 1.1 ignores the filter.
+            if state in (None, each.get("state")):
+                yield each
+
+    def peek(self, queue: str, message_id: str) -> StoredMessage:
+        """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""
+        found = self._call("queue.peek", queue=queue, message_id=message_id)
+        return record(StoredMessage, {**found, "payload": bytes_of(found, "payload")})
+
+    def promote(self, queue: str, *message_ids: str) -> int:
+        """Makes delayed messages ready at once, and returns how many were delayed."""
+        return self._count("queue.promote", queue, "ids", message_ids)
 
     def publish(
         self,
@@ -71,7 +124,7 @@ class Queues(Leases[Delivery]):
         answer = self._call(
             "queue.receive", queue=queue, max=limit, wait_ms=millis(wait), lease_ms=millis(lease), consumer=consumer
         )
-        return [
+        deliveries = [
             Delivery(
                 queue,
                 each["message_id"],
@@ -85,6 +138,12 @@ class Queues(Leases[Delivery]):
             )
             for each in answer["messages"]
         ]
+        for delivery in deliveries:
+            delivery._on_postpone(partial(self._postpone, queue, delivery.receipt))
+        return deliveries
+
+    def _postpone(self, queue: str, receipt: str, postponed: Postpone) -> None:
+        self._call("queue.nack", queue=queue, receipt=receipt, release=True, delay_ms=millis(postponed.delay) or None)
 
     def dead_letters(self, queue: str, **filters: int | str) -> Iterator[Fields]:
         """Yields the dead letters without their payloads, oldest first. Filters are such as `reason` or `error`."""
@@ -113,9 +172,19 @@ class Queues(Leases[Delivery]):
         """Returns whether a redrive was running."""
         return bool(self._call("queue.redrivestop", queue=queue)["stopped"])
 
+    def discard_dead_letters(self, queue: str, *message_ids: str) -> int:
+        """Removes the dead letters with these ids, and returns how many. One that was redriven meanwhile stays."""
+        return self._count("queue.remove", queue, "dead_ids", message_ids)
+
     def remove_dead_letters(self, queue: str, *message_ids: str) -> int:
-        """Removes the messages with these ids, also if they are not dead letters. Returns how many."""
-        results = self._call("queue.remove", queue=queue, ids=message_ids)["results"] if message_ids else []
+        """Deprecated: it removes the messages with these ids, also if they are not dead letters. Returns how many."""
+        warning = "remove_dead_letters also removes a message that was redriven meanwhile; use discard_dead_letters"
+        warnings.warn(warning, DeprecationWarning, stacklevel=2)
+        return self._count("queue.remove", queue, "ids", message_ids)
+
+    def _count(self, command: str, queue: str, argument: str, ids: tuple[str, ...]) -> int:
+        """Returns for how many ids the command has succeeded."""
+        results = self._call(command, queue=queue, **{argument: ids})["results"] if ids else []
         return sum(each["success"] for each in results)
 
     def purge_dead_letters(self, queue: str) -> int:
@@ -133,9 +202,4 @@ class Queues(Leases[Delivery]):
         grace: float = 30,
     ) -> Worker:
         """Starts to call `handler` for each message. It is acknowledged if the handler returns."""
-        consumer = consumer_name()
-
-        def receive(call: Caller, limit: int, wait: float) -> list[Delivery]:
-            return Queues(call).receive(queue, limit, wait=wait, lease=lease, consumer=consumer)
-
-        return LeaseWorker(self, {"queue": queue}, receive, handler, concurrency, lease, lease_max, grace)
+        return QueueWorker(self._call, queue, handler, concurrency, lease, lease_max, grace)

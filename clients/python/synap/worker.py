@@ -5,20 +5,29 @@ import itertools
 import os
 import time
 from collections.abc import Callable, Collection
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
 from ._caller import Caller
 from ._calls import log
 from ._leases import D, Leases
 from ._options import pause
-from ._runtime import Condition, Flag, Handler, Queue, Task, call_handler, check_handler
+from ._runtime import (
+    Cancellation,
+    Condition,
+    Flag,
+    Handler,
+    Queue,
+    Task,
+    call_handler,
+    check_handler,
+)
 from ._values import Fields, millis
-from .aio.worker import _CANCEL_SECONDS, _RECEIPTS_MAX, _WAIT_SECONDS, _Attempt, _own_worker
+from .aio.worker import _CANCEL_SECONDS, _RECEIPTS_MAX, _WAIT_SECONDS, _own_worker
 from .aio.worker import HUNG_HANDLERS_MAX as HUNG_HANDLERS_MAX
 from .aio.worker import consumer_name as consumer_name
-from .errors import InvalidRequestError, PermanentFailure, SynapError
+from .errors import InvalidRequestError, PermanentFailure, Postpone, SynapError
 
 W = TypeVar("W", bound="Worker")
 
@@ -106,6 +115,19 @@ class Worker:
         self._stopping.wait(pause(failures, self._link.options.backoff))
 
 
+@dataclass(eq=False)
+class Attempt(Generic[D]):
+    delivery: D
+    extend_until: float
+    lease_ends: float
+    runner: int | None = None
+    """The runner that is in its handler."""
+    is_hung: bool = False
+    postponed: Postpone | None = None
+    """Set by `postpone` of the delivery. It takes effect when the handler returns."""
+    cancellation: Cancellation = field(default_factory=Cancellation)
+
+
 class LeaseWorker(Worker, Generic[D]):
     """Receives only as many deliveries as it has idle handlers, so none waits here while another worker is idle."""
 
@@ -114,7 +136,7 @@ class LeaseWorker(Worker, Generic[D]):
         leases: Leases[D],
         source: Fields,
         receive: Callable[[Caller, int, float], list[D]],
-        handler: Handler[D],
+        handler: Handler[Any],
         concurrency: int,
         lease: float,
         lease_max: float,
@@ -127,19 +149,21 @@ class LeaseWorker(Worker, Generic[D]):
         self._receive = partial(receive, replace(leases._call, is_stopped=self._stopping.is_set))
         self._concurrency, self._lease, self._lease_max = concurrency, lease, lease_max
         self._changed = Condition()
-        self._busy: set[_Attempt[D]] = set()
-        self._held: set[_Attempt[D]] = set()
+        self._busy: set[Attempt[D]] = set()
+        self._held: set[Attempt[D]] = set()
         """Those that the worker has to settle."""
-        self._ready: Queue[_Attempt[D] | None] = Queue()
+        self._ready: Queue[Attempt[D] | None] = Queue()
         self._runners: dict[int, Task] = {}
         self._runner_numbers = itertools.count()
+        self._helpers: list[Task] = []
+        """The tasks beside the runners, which end with the grace period."""
         self._start(self._work)
 
     def _work(self) -> None:
         with self._changed:
             for _ in range(self._concurrency):
                 self._add_runner()
-        extender = self._spawn(self._extend_leases)
+        self._add_helper(self._extend_leases)
         try:
             self._receive_all()
         finally:
@@ -147,16 +171,21 @@ class LeaseWorker(Worker, Generic[D]):
             with self._changed:
                 self._changed.wait_for(lambda: not self._busy, self._grace)
                 unfinished, self._held = self._held, set()
-                runners = list(self._runners.values())
+                runners, helpers = list(self._runners.values()), list(self._helpers)
                 self._busy.clear()
             for _ in runners:
                 self._ready.put_nowait(None)
-            self._cancel([extender, *runners])
+            self._cancel([*helpers, *runners])
             self._settle_all("nack", [each.delivery for each in unfinished], release=True)
 
     def _add_runner(self) -> None:
         number = next(self._runner_numbers)
         self._runners[number] = self._spawn(partial(self._handle_all, number))
+
+    def _add_helper(self, work: Callable[[], None]) -> None:
+        with self._changed:
+            self._helpers = [each for each in self._helpers if not each.ended.is_set()]
+            self._helpers.append(self._spawn(work))
 
     def _receive_all(self) -> None:
         failures = 0
@@ -186,7 +215,7 @@ class LeaseWorker(Worker, Generic[D]):
         now = time.monotonic()
         with self._changed:
             for delivery in deliveries:
-                attempt = _Attempt(delivery, now + self._lease_max, now + self._lease)
+                attempt = Attempt(delivery, now + self._lease_max, now + self._lease)
                 self._busy.add(attempt)
                 self._held.add(attempt)
                 self._ready.put_nowait(attempt)
@@ -196,7 +225,8 @@ class LeaseWorker(Worker, Generic[D]):
             try:
                 self._handle(attempt, runner)
             except SynapError as error:
-                log.warning("delivery %s of %s is not settled: %s", attempt.delivery.receipt, self._name, error)
+                if not self._is_cancelled(attempt, error.code):
+                    log.warning("delivery %s of %s is not settled: %s", attempt.delivery.receipt, self._name, error)
             finally:
                 with self._changed:
                     self._busy.discard(attempt)
@@ -207,25 +237,56 @@ class LeaseWorker(Worker, Generic[D]):
             if attempt.is_hung:
                 return
 
-    def _handle(self, attempt: _Attempt[D], runner: int) -> None:
-        delivery = attempt.delivery
+    def _handle(self, attempt: Attempt[D], runner: int) -> None:
         with self._changed:
             if attempt not in self._held:
                 return
             attempt.runner = runner
-        failure = call_handler(self._handler, delivery)
-        if failure is not None:
-            log.error("the handler has failed on delivery %s of %s", delivery.receipt, self._name, exc_info=failure)
+        result, failure = call_handler(self._call_handler, attempt, attempt.cancellation)
+        if isinstance(failure, Postpone) and "queue" in self._source:
+            attempt.postponed, failure = failure, None
+        if failure is not None and not attempt.cancellation.is_set():
+            receipt = attempt.delivery.receipt
+            log.error("the handler has failed on delivery %s of %s", receipt, self._name, exc_info=failure)
         with self._changed:
             attempt.runner = None
             if attempt not in self._held:
                 return
             self._held.remove(attempt)
-        if failure is None:
-            self._leases.ack(delivery)
+        if failure is not None:
+            self._fail(attempt.delivery, failure)
+        elif attempt.postponed:
+            self._postpone(attempt.delivery, attempt.postponed.delay)
         else:
-            settle = self._leases.reject if isinstance(failure, PermanentFailure) else self._leases.nack
-            settle(delivery, error=f"{type(failure).__name__}: {failure}")
+            self._complete(attempt.delivery, result)
+
+    def _call_handler(self, attempt: Attempt[D]) -> Any:
+        return self._handler(self._item_of(attempt))
+
+    def _item_of(self, attempt: Attempt[D]) -> object:
+        """What the handler receives."""
+        return attempt.delivery
+
+    def _complete(self, delivery: D, result: object) -> None:
+        self._leases.ack(delivery)
+
+    def _fail(self, delivery: D, failure: BaseException) -> None:
+        settle = self._leases.reject if isinstance(failure, PermanentFailure) else self._leases.nack
+        settle(delivery, error=f"{type(failure).__name__}: {failure}")
+
+    def _postpone(self, delivery: D, delay: float) -> None:
+        """A server below feature level 9 cannot. The delay then uses an attempt, as the end of the lease would."""
+        try:
+            self._leases.nack(delivery, delay=delay or None, release=True)
+        except SynapError as error:
+            if error.code not in ("INVALID_ARGUMENT", "FEATURE_NOT_READY"):
+                raise
+            log.warning("the worker of %s cannot postpone: %s", self._name, error)
+            self._leases.nack(delivery, delay=delay, error=f"cannot postpone: {error}")
+
+    def _is_cancelled(self, attempt: Attempt[D], code: str) -> bool:
+        """Whether the server has refused its receipt with this code because its job was cancelled."""
+        return False
 
     def _extend_leases(self) -> None:
         while not self._ended.wait(self._lease / 3):
@@ -235,12 +296,14 @@ class LeaseWorker(Worker, Generic[D]):
             deliveries = [each.delivery for each in attempts]
             refused = self._settle_all("extend", deliveries, lease_ms=millis(self._lease))
             with self._changed:
+                lost = [each for each in attempts if each.delivery.receipt in refused and each in self._held]
+                self._held.difference_update(lost)
                 for attempt in attempts:
                     if attempt.delivery.receipt not in refused:
                         attempt.lease_ends = time.monotonic() + self._lease
-                    elif attempt in self._held:
-                        self._held.remove(attempt)
-                        log.warning("delivery %s of %s has lost its lease", attempt.delivery.receipt, self._name)
+            for attempt in lost:
+                if not self._is_cancelled(attempt, "LEASE_LOST"):
+                    log.warning("delivery %s of %s has lost its lease", attempt.delivery.receipt, self._name)
 
     def _replace_hung_handlers(self) -> None:
         """A handler that has outlasted its last lease loses its place, because the message is delivered again."""

@@ -10,7 +10,7 @@ from ..errors import RejectedError
 from ._link import AsyncLink
 
 # The server forgets a session after ten minutes, and would then execute a repeated write again.
-_TIMEOUT_MAX = 600
+TIMEOUT_MAX = 600
 
 
 @dataclass(frozen=True)
@@ -27,8 +27,8 @@ class AsyncCaller:
     """Whether each result is an event or a page of events."""
 
     def __post_init__(self) -> None:
-        if not 0 < self.timeout <= _TIMEOUT_MAX:
-            raise ValueError(f"timeout must be above 0 and at most {_TIMEOUT_MAX} seconds")
+        if not 0 < self.timeout <= TIMEOUT_MAX:
+            raise ValueError(f"timeout must be above 0 and at most {TIMEOUT_MAX} seconds")
 
     async def __call__(self, name: str, /, **named: object) -> Json:
         return await self.send(name, arguments(named))
@@ -50,6 +50,12 @@ class AsyncCaller:
         if self.reads_events:
             add_sources(call.reply, call.result)
         return call.result
+
+    async def without_warning(self, name: str, /, **named: object) -> tuple[Json, list[str]]:
+        """Returns the result, and the arguments that the server does not know."""
+        call = self._prepare(name, arguments(named))
+        await self.link.execute((call,), self.timeout + call.wait)
+        return call.result, call.ignored or []
 
     async def each(self, name: str, payloads: Sequence[Fields]) -> list[Json]:
         """Sends a command once for each payload, and then waits for the answers."""

@@ -212,7 +212,7 @@ class AsyncOrderedWorker(AsyncWorker):
                 await over.wait(_BEAT_SECONDS)
                 continue
             partition.attempt_ends = time.monotonic() + self._attempt_max
-            failure = await call_handler(self._handler, event)
+            _, failure = await call_handler(self._handler, event)
             partition.attempt_ends = math.inf
             if failure is None:
                 return True

@@ -87,6 +87,17 @@ class AsyncFlag(_Waiters):
         return self._is_set
 
 
+class AsyncCancellation(AsyncFlag):
+    """Set when a job is cancelled. It cancels the task of the job's handler."""
+
+    _task: "asyncio.Task[Any] | None" = None
+
+    def set(self) -> None:
+        if self._task and not self.is_set():
+            self._task.cancel()
+        super().set()
+
+
 class AsyncTask:
     def __init__(
         self, work: Callable[[], Coroutine[Any, Any, None]], name: str, on_end: Callable[[], None] | None = None
@@ -113,25 +124,38 @@ def check_handler(handler: Callable[..., object]) -> None:
         raise TypeError(f"a handler must be an async function, not {type(handler).__name__}")
 
 
-async def call_handler(handler: AsyncHandler[T], item: T) -> BaseException | None:
-    """Returns the handler's failure. In a task of its own, its CancelledError differs from one of the caller."""
+async def sleep(seconds: float) -> None:
+    await asyncio.sleep(seconds)
 
-    async def attempt() -> BaseException | None:
+
+def nothing_to_await() -> Any:
+    """The result of a method that serves both clients, and has no call to make."""
+    done = asyncio.get_running_loop().create_future()
+    done.set_result(None)
+    return done
+
+
+async def call_handler(
+    handler: AsyncHandler[T], item: T, cancellation: AsyncCancellation | None = None
+) -> tuple[object, BaseException | None]:
+    """Returns the handler's result and failure. In a task of its own, its CancelledError differs from the caller's."""
+
+    async def attempt() -> tuple[object, BaseException | None]:
         try:
-            if inspect.isawaitable(result := handler(item)):
-                await result
+            return await result if inspect.isawaitable(result := handler(item)) else result, None
         except (Exception, SystemExit) as failure:
-            return failure
-        return None
+            return None, failure
 
     task = asyncio.create_task(attempt())
+    if cancellation:
+        cancellation._task = task
     try:
         await asyncio.wait([task])
     except asyncio.CancelledError:
         task.cancel()
         await asyncio.wait([task])
         raise
-    return asyncio.CancelledError("the handler was cancelled") if task.cancelled() else task.result()
+    return (None, asyncio.CancelledError("the handler was cancelled")) if task.cancelled() else task.result()
 
 
 async def call_token_source(source: AsyncTokenSource, timeout: float | None) -> str:

@@ -1,14 +1,22 @@
 """Background jobs and their schedules. Records have the server's names; their times are in milliseconds."""
 
+import secrets
+import time
 from collections.abc import AsyncIterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from .._options import pause
 from .._values import Fields, Json, checked, millis, record
-from ._caller import AsyncCaller
-from ._runtime import AsyncHandler, check_handler
-from .queues import AsyncQueues, Delivery
+from ..errors import IndeterminateError, JobFailedError, JobTimeoutError, SynapError, UnavailableError
+from ._caller import TIMEOUT_MAX, AsyncCaller
+from ._job_worker import BACKOFF, AsyncJobWorker, direct_run_id, wait_max
+from ._runtime import AsyncCancellation, AsyncHandler, sleep
+from .queues import Delivery
 from .worker import AsyncWorker
+
+_REPLY_SECONDS = 1.0
+_LONG_POLLS_MAX = 1000
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,12 +32,16 @@ class JobType:
     backoff_ms: int
     timeout_ms: int
     concurrency: int | None = None
+    in_flight_max: int = 0
+    rate_max: int = 0
+    rate_period_ms: int = 1000
     created_ms: int | None = None
     paused: bool
     waiting: int
     running: int
     completed: int
     dead_letters: int
+    workers_connected: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -49,7 +61,7 @@ class JobRun:
     progress: int = 0
     note: str | None = None
     result: Json = None
-    """Only `get_run` returns it."""
+    """Only `get_run`, `wait_for` and `run_and_wait` return it."""
     correlation_id: str | None = None
     causation_id: str | None = None
 
@@ -65,11 +77,13 @@ class JobSchedule:
     missed: Literal["skip", "one", "all"]
     missed_max: int
     late_ms_max: int
+    overlap: Literal["allow", "skip"] = "allow"
     paused: bool
     created_ms: int | None = None
     next_ms: int | None = None
     last_tick_ms: int | None = None
     last_missed_ms: int | None = None
+    last_skipped_ms: int | None = None
     last_error: str | None = None
 
 
@@ -96,12 +110,18 @@ class AsyncJob:
     schedule: str | None = None
     tick_ms: int | None = None
     delivery: Delivery = field(repr=False)
+    cancelled: AsyncCancellation = field(default_factory=AsyncCancellation, repr=False, compare=False)
+    """An event that is set when the job is cancelled. In an event loop, the handler's task is cancelled too."""
     _call: AsyncCaller = field(repr=False, compare=False)
 
     async def report(self, progress: int | None = None, note: str | None = None, result: object = None) -> None:
         """Stores the progress from 0 to 100, a note or the result in the history."""
         named = {"progress": progress, "note": note, "result": checked(result, self._call.exact_values)}
         await self._call("jobs.report", type=self.type, receipt=self.delivery.receipt, **named)
+
+    async def postpone(self, delay: float) -> None:
+        """When the handler returns, the job waits for `delay` seconds and runs again. This uses no attempt."""
+        await self.delivery.postpone(delay)
 
 
 def _job_fields(type: str, delivery: Delivery) -> Fields:
@@ -112,7 +132,7 @@ def _job_fields(type: str, delivery: Delivery) -> Fields:
         sent = delivery.payload
     if not (isinstance(sent, dict) and "job_id" in delivery.headers):
         sent = {"payload": sent}
-    id = delivery.headers.get("job_id", f"{type}:message:{delivery.message_id}")
+    id = delivery.headers.get("job_id", direct_run_id(type, delivery))
     return {**sent, "id": id, "type": type, "attempt": delivery.delivery_count, "delivery": delivery}
 
 
@@ -126,6 +146,12 @@ class AsyncJobs:
         self, type: str, handler: Literal["worker", "webhook"] = "worker", **settings: int | str
     ) -> JobType:
         return record(JobType, await self._call("jobs.create_type", type=type, handler=handler, **settings))
+
+    async def declare_type(
+        self, type: str, handler: Literal["worker", "webhook"] = "worker", **settings: int | str
+    ) -> JobType:
+        """Creates a type, or applies the given settings to it. A program can call it at each start."""
+        return await self.create_type(type, handler, **settings, upsert=True)
 
     async def get_type(self, type: str) -> JobType:
         return record(JobType, await self._call("jobs.get_type", type=type))
@@ -152,10 +178,35 @@ class AsyncJobs:
         causation_id: str | None = None,
     ) -> JobRun:
         """Publishes a job with a JSON payload. If the history has one with this `key`, that is returned instead."""
-        named = {"key": key, "delay_ms": millis(delay), "correlation_id": correlation_id, "causation_id": causation_id}
-        return record(
-            JobRun, await self._call("jobs.run", type=type, payload=checked(payload, self._call.exact_values), **named)
-        )
+        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        return record(JobRun, await self._call("jobs.run", **start))
+
+    async def run_and_wait(
+        self,
+        type: str,
+        payload: object = None,
+        *,
+        timeout: float = 60,
+        key: str | None = None,
+        delay: float | None = None,
+        correlation_id: str | None = None,
+        causation_id: str | None = None,
+    ) -> JobRun:
+        """Publishes a job, and waits as `wait_for` does. After a lost connection, it repeats the start with its key."""
+        key = secrets.token_hex(16) if key is None else key
+        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        return await self._completion(f"{type}:{key}", timeout, start)
+
+    async def wait_for(self, id: str, timeout: float = 60) -> JobRun:
+        """Returns the run with its result when the job has completed, also after a reconnect or a failover.
+
+        Raises `JobFailedError` if it ends in another way, and `JobTimeoutError` after `timeout` seconds.
+        """
+        return await self._completion(id, timeout, None)
+
+    async def cancel(self, id: str) -> JobRun:
+        """Ends a job that waits or runs, and tells its handler. A run that has ended is returned as it is."""
+        return record(JobRun, await self._call("jobs.cancel", id=id))
 
     async def get_run(self, id: str) -> JobRun:
         return record(JobRun, await self._call("jobs.get_run", id=id))
@@ -167,6 +218,10 @@ class AsyncJobs:
 
     async def create_schedule(self, id: str, type: str, cron: str, **settings: object) -> JobSchedule:
         return await self._schedule("jobs.create_schedule", id=id, type=type, cron=cron, **settings)
+
+    async def declare_schedule(self, id: str, type: str, cron: str, **settings: object) -> JobSchedule:
+        """Creates a schedule, or applies the given settings. If they are unchanged, no tick is lost or repeated."""
+        return await self.create_schedule(id, type, cron, **settings, upsert=True)
 
     async def get_schedule(self, id: str) -> JobSchedule:
         return await self._schedule("jobs.get_schedule", id=id)
@@ -205,17 +260,58 @@ class AsyncJobs:
         lease: float = 30,
         lease_max: float = 3600,
         grace: float = 30,
+        returns_result: bool = False,
     ) -> AsyncWorker:
-        """Starts to call `handler` for each job of a type, with the rules of a queue's worker."""
-        check_handler(handler)
-        return AsyncQueues(self._call).worker(
-            f"{{logs}}:jobs:{type}",
-            lambda delivery: handler(record(AsyncJob, {**_job_fields(type, delivery), "_call": self._call})),
-            concurrency=concurrency,
-            lease=lease,
-            lease_max=lease_max,
-            grace=grace,
-        )
+        """Starts to call `handler` for each job of a type, with the rules of a queue's worker.
+
+        With `returns_result`, the handler's return value is stored as the result of the job.
+        """
+
+        def job_of(delivery: Delivery, cancelled: AsyncCancellation) -> AsyncJob:
+            return record(AsyncJob, {**_job_fields(type, delivery), "cancelled": cancelled, "_call": self._call})
+
+        return AsyncJobWorker(self._call, type, handler, job_of, returns_result, concurrency, lease, lease_max, grace)
+
+    def _start(
+        self,
+        type: str,
+        payload: object,
+        key: str | None,
+        delay: float | None,
+        correlation_id: str | None,
+        causation_id: str | None,
+    ) -> Fields:
+        """Returns the arguments of `jobs.run`."""
+        named = {"key": key, "delay_ms": millis(delay), "correlation_id": correlation_id, "causation_id": causation_id}
+        return {"type": type, "payload": checked(payload, self._call.exact_values), **named}
+
+    async def _completion(self, id: str, timeout: float, start: Fields | None) -> JobRun:
+        if not timeout > 0:
+            raise ValueError("timeout must be above 0")
+        deadline, failures = time.monotonic() + timeout, 0
+        failure: SynapError | None = None
+        while (left := deadline - (sent := time.monotonic())) > 0:
+            open_calls = len(self._call.link.calls.open)
+            # A start must not queue up behind other long polls.
+            wait = 0 if start and open_calls >= _LONG_POLLS_MAX else min(left, wait_max(open_calls))
+            call = replace(self._call, timeout=min(left - wait + _REPLY_SECONDS, TIMEOUT_MAX))
+            try:
+                run = await call("jobs.run" if start else "jobs.get_run", **(start or {"id": id}), wait_ms=millis(wait))
+            except (IndeterminateError, UnavailableError) as error:
+                if error.code == "CLIENT_CLOSED":
+                    raise
+                failure = error
+            else:
+                if run.get("status") == "completed":
+                    return record(JobRun, run)
+                if run.get("status") in ("dead", "cancelled", "unknown"):
+                    raise JobFailedError(record(JobRun, run))
+                start = failure = None
+            # A server that replies early, as one without `wait_ms` does, is polled with backoff.
+            failures = 0 if failure is None and time.monotonic() - sent >= wait / 2 else failures + 1
+            if failures:
+                await sleep(max(0, min(pause(failures - 1, BACKOFF), deadline - time.monotonic())))
+        raise JobTimeoutError(id, timeout) from failure
 
     async def _schedule(self, command: str, **named: object) -> JobSchedule:
         return record(JobSchedule, await self._call(command, **checked(named, self._call.exact_values)))

@@ -1,15 +1,21 @@
 """Work queues."""
 
 import json
-from collections.abc import AsyncIterator, Iterable, Mapping
-from dataclasses import dataclass
+import warnings
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any, Literal, TypeAlias
 
 from .._values import Fields, Json, bytes_of, millis, record, several, stored_field
 from ..dead_letters import DeadLetter, RedriveState
+from ..errors import Postpone, RejectedError
 from ._caller import AsyncCaller
 from ._leases import AsyncLeases
-from ._runtime import AsyncHandler
-from .worker import AsyncLeaseWorker, AsyncWorker, consumer_name
+from ._runtime import AsyncHandler, nothing_to_await
+from .worker import AsyncLeaseWorker, AsyncWorker, Attempt, consumer_name
+
+MessageState: TypeAlias = Literal["ready", "delayed", "waiting", "leased", "dead"]
 
 
 @dataclass(frozen=True)
@@ -39,9 +45,80 @@ class Delivery:
     def json(self) -> Json:
         return json.loads(self.payload)
 
+    def postpone(self, delay: float) -> Any:
+        """Has it delivered again in `delay` seconds, without using an attempt.
+
+        In a handler, this happens when the handler returns. In an event loop, the result is a coroutine or a future.
+        """
+        if (postpone := vars(self).get("_postpone")) is None:
+            raise TypeError("a copy of a delivery has no client: call queues.nack with delay and release")
+        return postpone(Postpone(delay))
+
+    def _on_postpone(self, postpone: Callable[[Postpone], object]) -> None:
+        """The function is no field, so that a delivery can be compared, copied and pickled."""
+        vars(self)["_postpone"] = postpone
+
+    def __getstate__(self) -> Fields:
+        return {name: value for name, value in vars(self).items() if name != "_postpone"}
+
     @property
     def _source(self) -> Fields:
         return {"queue": self.queue}
+
+
+@dataclass(frozen=True, kw_only=True)
+class StoredMessage:
+    """A message in any state. Times are milliseconds since 1970."""
+
+    message_id: str
+    state: MessageState
+    """`waiting`: behind an older message with the same ordering key."""
+    due_ms: int | None = None
+    """When a delayed message becomes ready."""
+    payload: bytes
+    headers: dict[str, str] = field(default_factory=dict)
+    priority: int
+    ordering_key: str | None = None
+    delivery_count: int
+    published_ms: int
+
+    @property
+    def text(self) -> str:
+        return self.payload.decode()
+
+    def json(self) -> Json:
+        return json.loads(self.payload)
+
+
+class AsyncQueueWorker(AsyncLeaseWorker[Delivery]):
+    """A worker whose handlers can postpone a message."""
+
+    def __init__(
+        self,
+        call: AsyncCaller,
+        queue: str,
+        handler: AsyncHandler[Any],
+        concurrency: int,
+        lease: float,
+        lease_max: float,
+        grace: float,
+    ) -> None:
+        consumer = consumer_name()
+
+        async def receive(call: AsyncCaller, limit: int, wait: float) -> list[Delivery]:
+            return await AsyncQueues(call).receive(queue, limit, wait=wait, lease=lease, consumer=consumer)
+
+        super().__init__(AsyncQueues(call), {"queue": queue}, receive, handler, concurrency, lease, lease_max, grace)
+
+    def _item_of(self, attempt: Attempt[Delivery]) -> object:
+        def postpone(postponed: Postpone) -> object:
+            if attempt.runner is None:
+                raise RejectedError("LEASE_LOST", "the handler of the delivery has ended")
+            attempt.postponed = postponed
+            return nothing_to_await()
+
+        attempt.delivery._on_postpone(postpone)
+        return attempt.delivery
 
 
 class AsyncQueues(AsyncLeases[Delivery]):
@@ -60,6 +137,22 @@ class AsyncQueues(AsyncLeases[Delivery]):
 
     async def stats(self, queue: str) -> Fields:
         return dict(await self._call("queue.stats", queue=queue))
+
+    async def messages(self, queue: str, *, state: MessageState | None = None) -> AsyncIterator[Fields]:
+        """Yields messages without their payloads, and without receiving them. A delayed one has `due_ms`."""
+        async for each in self._call.pages("queue.messages", queue=queue, state=state):
+            # A server of version 1.1 ignores the filter.
+            if state in (None, each.get("state")):
+                yield each
+
+    async def peek(self, queue: str, message_id: str) -> StoredMessage:
+        """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""
+        found = await self._call("queue.peek", queue=queue, message_id=message_id)
+        return record(StoredMessage, {**found, "payload": bytes_of(found, "payload")})
+
+    async def promote(self, queue: str, *message_ids: str) -> int:
+        """Makes delayed messages ready at once, and returns how many were delayed."""
+        return await self._count("queue.promote", queue, "ids", message_ids)
 
     async def publish(
         self,
@@ -102,7 +195,7 @@ class AsyncQueues(AsyncLeases[Delivery]):
         answer = await self._call(
             "queue.receive", queue=queue, max=limit, wait_ms=millis(wait), lease_ms=millis(lease), consumer=consumer
         )
-        return [
+        deliveries = [
             Delivery(
                 queue,
                 each["message_id"],
@@ -116,6 +209,14 @@ class AsyncQueues(AsyncLeases[Delivery]):
             )
             for each in answer["messages"]
         ]
+        for delivery in deliveries:
+            delivery._on_postpone(partial(self._postpone, queue, delivery.receipt))
+        return deliveries
+
+    async def _postpone(self, queue: str, receipt: str, postponed: Postpone) -> None:
+        await self._call(
+            "queue.nack", queue=queue, receipt=receipt, release=True, delay_ms=millis(postponed.delay) or None
+        )
 
     def dead_letters(self, queue: str, **filters: int | str) -> AsyncIterator[Fields]:
         """Yields the dead letters without their payloads, oldest first. Filters are such as `reason` or `error`."""
@@ -146,9 +247,19 @@ class AsyncQueues(AsyncLeases[Delivery]):
         """Returns whether a redrive was running."""
         return bool((await self._call("queue.redrivestop", queue=queue))["stopped"])
 
+    async def discard_dead_letters(self, queue: str, *message_ids: str) -> int:
+        """Removes the dead letters with these ids, and returns how many. One that was redriven meanwhile stays."""
+        return await self._count("queue.remove", queue, "dead_ids", message_ids)
+
     async def remove_dead_letters(self, queue: str, *message_ids: str) -> int:
-        """Removes the messages with these ids, also if they are not dead letters. Returns how many."""
-        results = (await self._call("queue.remove", queue=queue, ids=message_ids))["results"] if message_ids else []
+        """Deprecated: it removes the messages with these ids, also if they are not dead letters. Returns how many."""
+        warning = "remove_dead_letters also removes a message that was redriven meanwhile; use discard_dead_letters"
+        warnings.warn(warning, DeprecationWarning, stacklevel=2)
+        return await self._count("queue.remove", queue, "ids", message_ids)
+
+    async def _count(self, command: str, queue: str, argument: str, ids: tuple[str, ...]) -> int:
+        """Returns for how many ids the command has succeeded."""
+        results = (await self._call(command, queue=queue, **{argument: ids}))["results"] if ids else []
         return sum(each["success"] for each in results)
 
     async def purge_dead_letters(self, queue: str) -> int:
@@ -166,9 +277,4 @@ class AsyncQueues(AsyncLeases[Delivery]):
         grace: float = 30,
     ) -> AsyncWorker:
         """Starts to call `handler` for each message. It is acknowledged if the handler returns."""
-        consumer = consumer_name()
-
-        async def receive(call: AsyncCaller, limit: int, wait: float) -> list[Delivery]:
-            return await AsyncQueues(call).receive(queue, limit, wait=wait, lease=lease, consumer=consumer)
-
-        return AsyncLeaseWorker(self, {"queue": queue}, receive, handler, concurrency, lease, lease_max, grace)
+        return AsyncQueueWorker(self._call, queue, handler, concurrency, lease, lease_max, grace)

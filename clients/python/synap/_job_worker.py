@@ -1,0 +1,154 @@
+# Generated from aio/_job_worker.py by generate.py. Do not edit.
+"""The worker of a job type."""
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from ._caller import Caller
+from ._calls import log
+from ._options import pause
+from ._runtime import Cancellation, Flag, Handler
+from ._values import checked, millis
+from .aio._job_worker import (
+    _RESULT_REFUSED,
+    _WATCH_AFTER_SECONDS,
+    _is_run_of,
+)
+from .aio._job_worker import BACKOFF as BACKOFF
+from .aio._job_worker import direct_run_id as direct_run_id
+from .aio._job_worker import wait_max as wait_max
+from .errors import PermanentFailure, SynapError
+from .queues import Delivery, QueueWorker
+from .worker import Attempt
+
+
+class JobWorker(QueueWorker):
+    """Stores results, and tells a handler when its job is cancelled. A slow handler's job has a long poll for that."""
+
+    def __init__(
+        self,
+        call: Caller,
+        type: str,
+        handler: Handler[Any],
+        job_of: Callable[[Delivery, Cancellation], object],
+        returns_result: bool,
+        concurrency: int,
+        lease: float,
+        lease_max: float,
+        grace: float,
+    ) -> None:
+        self._call, self._type, self._job_of, self._returns_result = call, type, job_of, returns_result
+        self._unwatched: dict[Attempt[Delivery], float] = {}
+        """When the watch of each running handler begins. `_changed` guards it, and the next."""
+        self._watched: dict[Attempt[Delivery], Flag] = {}
+        """The flag that ends each watch."""
+        super().__init__(call, f"{{logs}}:jobs:{type}", handler, concurrency, lease, lease_max, grace)
+
+    def _item_of(self, attempt: Attempt[Delivery]) -> object:
+        super()._item_of(attempt)
+        return self._job_of(attempt.delivery, attempt.cancellation)
+
+    def _work(self) -> None:
+        self._add_helper(self._watch_slow_jobs)
+        try:
+            super()._work()
+        finally:
+            with self._changed:
+                self._unwatched.clear()
+                watched = list(self._watched)
+            for attempt in watched:
+                self._end_watch(attempt)
+
+    def _handle(self, attempt: Attempt[Delivery], runner: int) -> None:
+        with self._changed:
+            self._unwatched[attempt] = time.monotonic() + _WATCH_AFTER_SECONDS
+        try:
+            super()._handle(attempt, runner)
+        finally:
+            self._end_watch(attempt)
+
+    def _complete(self, delivery: Delivery, result: object) -> None:
+        if not (self._returns_result and self._report_end(delivery, result)):
+            super()._complete(delivery, result)
+
+    def _report_end(self, delivery: Delivery, result: object) -> bool:
+        """Returns whether the job has ended. A server without `complete` only stores the result."""
+        try:
+            named = {"receipt": delivery.receipt, "result": checked(result, self._call.exact_values), "complete": True}
+            run, _ = self._call.without_warning("jobs.report", type=self._type, **named)
+            return bool(run["status"] == "completed")
+        except (SynapError, TypeError, ValueError) as error:
+            if isinstance(error, SynapError) and error.code not in _RESULT_REFUSED:
+                raise
+            log.error("the result of delivery %s of %s cannot be stored: %s", delivery.receipt, self._name, error)
+            self._fail(delivery, PermanentFailure(f"the result cannot be stored: {error}"))
+            return True
+
+    def _watch_slow_jobs(self) -> None:
+        delay = _WATCH_AFTER_SECONDS
+        while not self._ended.wait(delay):
+            with self._changed:
+                now = time.monotonic()
+                for attempt in [each for each, begins in self._unwatched.items() if begins <= now]:
+                    del self._unwatched[attempt]
+                    self._watched[attempt] = Flag()
+                    self._add_helper(partial(self._watch, attempt, self._watched[attempt]))
+                delay = min(self._unwatched.values(), default=now + _WATCH_AFTER_SECONDS) - now
+
+    def _end_watch(self, attempt: Attempt[Delivery]) -> None:
+        with self._changed:
+            self._unwatched.pop(attempt, None)
+            over = self._watched.pop(attempt, None)
+        if over:
+            over.set()
+            with self._link.lock:
+                self._link.calls.stop_waits()
+
+    def _watch(self, attempt: Attempt[Delivery], over: Flag) -> None:
+        call, delivery = replace(self._call, is_stopped=over.is_set), attempt.delivery
+        id, failures = self._run_ids(delivery)[0], 0
+        while not over.is_set():
+            wait, sent = wait_max(len(self._link.calls.open)), time.monotonic()
+            try:
+                run, ignored = call.without_warning("jobs.get_run", id=id, wait_ms=millis(wait))
+            except SynapError as error:
+                # The history can lack the job for a moment, and the worker reports an outage itself.
+                log.debug("the worker of %s cannot watch the job %s: %s", self._name, id, error)
+            else:
+                if not _is_run_of(delivery, run):
+                    id = direct_run_id(self._type, delivery)
+                elif run["status"] == "cancelled":
+                    return self._abandon(attempt)
+                if ignored:
+                    return
+            failures = 0 if time.monotonic() - sent >= wait / 2 else failures + 1
+            if failures:
+                over.wait(pause(failures, BACKOFF))
+
+    def _is_cancelled(self, attempt: Attempt[Delivery], code: str) -> bool:
+        if code not in ("LEASE_LOST", "MESSAGE_NOT_FOUND"):
+            return False
+        for id in self._run_ids(attempt.delivery):
+            try:
+                run = self._call.unless("JOB_NOT_FOUND", "jobs.get_run", id=id)
+            except SynapError:
+                return False  # The caller reports the refusal.
+            if run and _is_run_of(attempt.delivery, run):
+                if run["status"] == "cancelled":
+                    self._abandon(attempt)
+                break
+        return attempt.cancellation.is_set()
+
+    def _abandon(self, attempt: Attempt[Delivery]) -> None:
+        """The handler keeps its place until it ends."""
+        with self._changed:
+            self._held.discard(attempt)
+        attempt.cancellation.set()
+
+    def _run_ids(self, delivery: Delivery) -> list[str]:
+        """The ids that the run of a message can have, the likelier first."""
+        direct = direct_run_id(self._type, delivery)
+        return list(dict.fromkeys([delivery.headers.get("job_id", direct), direct]))
