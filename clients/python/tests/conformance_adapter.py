@@ -18,15 +18,18 @@ from functools import partial
 from typing import Any
 
 from synap import (
+    AsyncJob,
     AsyncSubscription,
     AsyncSynap,
     Delivery,
     Event,
     Gap,
     GroupDelivery,
+    Job,
     Json,
     KeyEvent,
     PermanentFailure,
+    Postpone,
     Subscription,
     Synap,
     SynapError,
@@ -34,6 +37,7 @@ from synap import (
 
 Client = Synap | AsyncSynap
 Request = dict[str, Json]
+Handled = Delivery | GroupDelivery | Job | AsyncJob
 BINARY = (bytes, bytearray, memoryview)
 
 CYCLE: list[object] = []
@@ -102,7 +106,7 @@ class Adapter:
         self._opened: dict[int, Any] = {}
         self._tasks: dict[int, asyncio.Task[None]] = {}
         self._cancellable: asyncio.Task[Any] | None = None
-        self._handlers: dict[int, asyncio.Future[str]] = {}
+        self._handlers: dict[int, asyncio.Future[Request]] = {}
         self._handler_numbers = itertools.count(1)
 
     async def run(self) -> None:
@@ -111,7 +115,7 @@ class Adapter:
             request = json.loads(line)
             self._tasks[request["id"]] = asyncio.create_task(self._answer(request))
         for outcome in self._handlers.values():
-            outcome.set_result("ack")
+            outcome.set_result({"outcome": "ack"})
 
     async def _answer(self, request: Request) -> None:
         if request.get("cancellable"):
@@ -159,7 +163,7 @@ class Adapter:
                     signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
                 await asyncio.wait([self._tasks[request["target"]]])
             case "finish":
-                self._handlers.pop(request["call"]).set_result(request["outcome"])
+                self._handlers.pop(request["call"]).set_result(request)
             case _:
                 return await self._use(self._opened[request["client"]], request)
         return None
@@ -207,9 +211,29 @@ class Adapter:
                 await self._subscribe(request["id"], lambda: client.pubsub.subscribe(request["channel"]))
             case "worker":
                 self._start_worker(client, request)
+            case _:
+                return await self._use_jobs(client, request)
+        return None
+
+    async def _use_jobs(self, client: Client, request: Request) -> Json:
+        jobs, queues, timeout = client.jobs, client.queues, seconds(request, "timeout")
+        match request["op"]:
+            case "promote":
+                return await self._call(lambda: queues.promote(request["queue"], request["message"]))
+            case "discard":
+                return await self._call(lambda: queues.discard_dead_letters(request["queue"], request["message"]))
+            case "declare":
+                await self._call(lambda: jobs.declare_type(request["type"], attempts_max=request["attempts_max"]))
+                return None
+            case "run":
+                run = partial(jobs.run_and_wait, request["type"], request["value"], key=request.get("key"), **timeout)
+                return (await self._call(run)).result
+            case "wait":
+                return (await self._call(lambda: jobs.wait_for(request["job"], **timeout))).result
+            case "cancel_job":
+                return (await self._call(lambda: jobs.cancel(request["job"]))).status
             case unknown:
                 raise SynapError("UNKNOWN_OP", unknown)
-        return None
 
     async def _subscribe(self, source: int, subscribe: Callable[[], object]) -> None:
         async def forward(items: Subscription[Any] | AsyncSubscription[Any]) -> None:
@@ -228,29 +252,45 @@ class Adapter:
         self._tasks[-source] = asyncio.create_task(forward(self._opened[source]))
 
     def _start_worker(self, client: Client, request: Request) -> None:
-        async def handle(delivery: Delivery | GroupDelivery) -> None:
-            number = next(self._handler_numbers)
-            outcome = self._handlers[number] = self._loop.create_future()
-            value = delivery.text if isinstance(delivery, Delivery) else delivery.data
-            write(source=request["id"], value=value, call=number, receipt=delivery.receipt)
-            while not outcome.done():
-                try:
-                    await asyncio.wait([outcome])
-                except asyncio.CancelledError:
-                    continue  # The protocol asks for handlers that ignore it.
-            if outcome.result() != "ack":
-                raise (PermanentFailure if outcome.result() == "reject" else OSError)("as requested")
+        source = request["id"]
 
-        def handle_blocking(delivery: Delivery | GroupDelivery) -> None:
-            asyncio.run_coroutine_threadsafe(handle(delivery), self._loop).result()
+        async def handle(item: Handled) -> Json:
+            number = next(self._handler_numbers)
+            finish = self._handlers[number] = self._loop.create_future()
+            if isinstance(item, Job | AsyncJob):
+                write(source=source, value=item.payload, call=number)
+            else:
+                value = item.text if isinstance(item, Delivery) else item.data
+                write(source=source, value=value, call=number, receipt=item.receipt)
+            while not finish.done():
+                try:
+                    await asyncio.wait([finish])
+                except asyncio.CancelledError:
+                    # The protocol asks for handlers that ignore it.
+                    if isinstance(item, AsyncJob):
+                        write(source=source, cancelled=True)
+            if (outcome := finish.result()["outcome"]) == "postpone":
+                raise Postpone(**seconds(finish.result(), "delay"))
+            if outcome != "ack":
+                raise (PermanentFailure if outcome == "reject" else OSError)("as requested")
+            return finish.result().get("result")
+
+        def handle_blocking(item: Handled) -> Json:
+            handled = asyncio.run_coroutine_threadsafe(handle(item), self._loop)
+            while isinstance(item, Job) and not handled.done():
+                if item.cancelled.wait(0.01):
+                    self._loop.call_soon_threadsafe(partial(write, source=source, cancelled=True))
+                    break
+            return handled.result()
 
         handler: Any = handle_blocking if self._blocking else handle
         options = {"concurrency": request.get("concurrency", 1), **seconds(request, "lease", "lease_max", "grace")}
-        self._opened[request["id"]] = (
-            client.queues.worker(request["queue"], handler, **options)
-            if "queue" in request
-            else client.groups.worker(request["room"], request["group"], handler, **options)
-        )
+        if "type" in request:
+            self._opened[source] = client.jobs.worker(request["type"], handler, returns_result=True, **options)
+        elif "queue" in request:
+            self._opened[source] = client.queues.worker(request["queue"], handler, **options)
+        else:
+            self._opened[source] = client.groups.worker(request["room"], request["group"], handler, **options)
 
     async def _echo(self, client: Client, via: str, name: str, value: Json) -> str:
         form = 0 if isinstance(value, str) else 1 if isinstance(value, BINARY) else 2

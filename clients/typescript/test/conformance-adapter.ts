@@ -6,7 +6,9 @@ import {
   type CommandOptions,
   type RoomEvent,
   type ChannelMessage,
+  type Job,
   PermanentFailure,
+  Postpone,
   type SubscribeOptions,
   type Subscription,
   Synap,
@@ -19,9 +21,11 @@ import {
 
 type Texts = Record<'op' | 'key' | 'queue' | 'room' | 'group' | 'channel' | 'name' | 'via' | 'outcome', string>;
 type Numbers = Record<'id' | 'client' | 'target' | 'call' | 'timeout_ms' | 'wait_ms' | 'count', number>;
+type JobFields = Record<'type' | 'job' | 'message' | 'result', string> & Record<'attempts_max' | 'delay_ms', number>;
 type WorkerNumbers = Record<'concurrency' | 'lease_ms' | 'lease_max_ms' | 'grace_ms', number>;
 type Request = Texts &
   Numbers &
+  JobFields &
   Partial<WorkerNumbers> & { urls: string[]; token_url?: string; args: object; value: unknown };
 type Kind = 'text' | 'bytes' | 'json';
 
@@ -59,7 +63,7 @@ const NATIVES: Record<string, unknown> = {
 
 const resources = new Map<number, { close(): unknown }>();
 const controllers = new Map<number, AbortController>();
-const handlers = new Map<number, (outcome: string) => void>();
+const handlers = new Map<number, (finish: Request) => void>();
 let calls = 0;
 
 function write(message: object): void {
@@ -145,13 +149,23 @@ function startWorker(synap: Synap, request: Request): void {
   const { id: source, concurrency, lease_ms: leaseMs, lease_max_ms: leaseMaxMs, grace_ms: graceMs } = request;
   const onError = (error: SynapError) => console.error(`worker ${source}: ${error.code} ${error.message}`);
   const options = { concurrency, leaseMs, leaseMaxMs, graceMs, onError };
-  const handle = async (value: string, receipt: string) => {
+  const handle = async (value: string, receipt?: string) => {
     const call = ++calls;
     write({ source, value, call, receipt });
-    const outcome = await new Promise((resolve) => handlers.set(call, resolve));
+    const { outcome, result, delay_ms } = await new Promise<Request>((resolve) => handlers.set(call, resolve));
     handlers.delete(call);
+    if (outcome === 'postpone') throw new Postpone(delay_ms);
     if (outcome !== 'ack') throw outcome === 'reject' ? new PermanentFailure('rejected') : new Error('failed');
+    return result;
   };
+  const handleJob = (job: Job<string>, signal: AbortSignal) => {
+    signal.onabort = () => write({ source, cancelled: true });
+    return handle(job.payload);
+  };
+  if (request.type) {
+    resources.set(source, synap.jobs.worker(request.type, handleJob, { ...options, returnsResult: true }));
+    return;
+  }
   const worker = request.queue
     ? synap.queues.worker(request.queue, (each) => handle(each.text(), each.receipt), options)
     : synap.groups.worker(request.room, request.group, (each) => handle(textOf(each), each.receipt), options);
@@ -211,7 +225,14 @@ function execute(request: Request, call: CommandOptions): unknown {
     subscribe: () =>
       open(id, (emit, options) => synap.pubsub.subscribe(request.channel, (each) => emit(textOf(each)), options)),
     worker: () => startWorker(synap, request),
-    finish: () => handlers.get(request.call)?.(request.outcome),
+    finish: () => handlers.get(request.call)?.(request),
+    promote: () => synap.queues.promote(queue, [request.message], call),
+    discard: () => synap.queues.discardDeadLetters(queue, [request.message], call),
+    declare: () => done(synap.jobs.declareType(request.type, { attemptsMax: request.attempts_max }, call)),
+    run: async () =>
+      (await synap.jobs.runAndWait(request.type, value, { key, timeoutMs: request.timeout_ms }, call)).result,
+    wait: async () => (await synap.jobs.waitFor(request.job, request.timeout_ms, call)).result,
+    cancel_job: async () => (await synap.jobs.cancel(request.job, call)).status,
     echo: () => echo(synap, request),
   };
   const operation = operations[request.op];
