@@ -75,6 +75,7 @@ final class PerformanceTargets {
             absolute("snapshot.stretch.p999", 3),
             ratio("queue.durable.rabbitmq-quorum.throughput", 5),
             ratio("queue.always.rabbitmq-quorum.throughput", 3),
+            ratio("queue.jobs.bullmq.throughput", 2),
             absolute("queue.memory.bytes", 180),
             absolute("queue.depth.publish.ratio", 0.8),
             absolute("queue.depth.take.ratio", 0.8),

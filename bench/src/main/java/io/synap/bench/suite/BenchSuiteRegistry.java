@@ -59,6 +59,7 @@ import io.synap.bench.row.HttpBenchmark;
 import io.synap.bench.row.IdleClusterBenchmark;
 import io.synap.bench.row.IdleServerBenchmark;
 import io.synap.bench.row.IdleWebSocketBenchmark;
+import io.synap.bench.row.JobBenchmarks;
 import io.synap.bench.row.KeyMemoryBenchmark;
 import io.synap.bench.row.KeyspaceGrowthBenchmark;
 import io.synap.bench.row.KvStoresBenchmark;
@@ -186,7 +187,7 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::collections),
             new Entry(
                     BenchmarkSuite.QUEUE,
-                    "Queues, compared with RabbitMQ, Redis lists and NATS JetStream.",
+                    "Queues, compared with RabbitMQ, Redis lists and NATS JetStream; jobs, compared with BullMQ.",
                     new Sizes(5_000_000, 2),
                     new Sizes(1_000_000, 2),
                     BenchSuiteRegistry::queues),
@@ -384,6 +385,9 @@ public final class BenchSuiteRegistry {
                 .add("always", new BrokerThroughputBenchmark("queue.always", Spec.SYNCED_PUBLISH, synced))
                 .add("memory", new MessageMemoryBenchmark("queue", "messages", all))
                 .add("depth", new QueueDepthBenchmark());
+        List<BenchmarkTarget<String>> jobTargets = plan.targets("TypeScript");
+        plan.peer("valkey").ifPresent(targetAdder(jobTargets, "BullMQ", "BullMQ"));
+        plan.add("jobs-awaited", env -> JobBenchmarks.awaited(env, jobTargets)).add("jobs-memory", JobBenchmarks::memory);
     }
 
     private static void streams(SuitePlan plan) {
